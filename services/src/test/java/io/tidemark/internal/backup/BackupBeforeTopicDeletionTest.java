@@ -37,10 +37,12 @@ import org.junit.jupiter.api.Test;
 /** The topic has ten records that no backup has. A broker repeats its deletion every 100 ms. */
 class BackupBeforeTopicDeletionTest extends QuietPort {
   private static final long RECORDS = 10;
+private static final String DELETED = "deleted";
+private static final String WAITING = "waits";
   private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
 
   private final ReplicaRequestRounds rounds = new ReplicaRequestRounds(this);
-  private ControllerResponse backup = BackupResponses.running(new BackupProgress("", 0, 0));
+  private ControllerResponse backup = BackupResponses.running(new BackupProgress(/* step= */ "", /* done= */ 0, /* total= */ 0));
   private final BackupBeforeTopicDeletion deletions =
       new BackupBeforeTopicDeletion(
           this, rounds, BackupSchedules.EVERY_SECOND, () -> null, () -> () -> backup);
@@ -51,7 +53,7 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   BackupBeforeTopicDeletionTest() {
     image = ControllerFixture.withBrokers(1).image;
     apply(new MetadataRecord.TopicCreated("orders", ID.topicId(), Map.of()));
-    apply(new MetadataRecord.BackupsChanged(new BackupStatus(1, 0, 0, 0, "")));
+    apply(new MetadataRecord.BackupsChanged(new BackupStatus(/* sinceMs= */ 1, /* lastCompleteMs= */ 0, /* overdueMs= */ 0, /* holdMs= */ 0, /* problem= */ "")));
     lead(1);
   }
 
@@ -62,7 +64,7 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   private void lead(int leader) {
     apply(
         new MetadataRecord.PartitionChanged(
-            ID, new PartitionState(List.of(1), List.of(1), List.of(), leader, 0, 0, false)));
+            ID, SingleReplicaStates.ledBy(leader)));
   }
 
   @Override
@@ -82,7 +84,7 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
     answer.accept(response);
   }
 
-  /** Returns "deleted", "waits", or the refusal. */
+  /** Repeats the deletion for this long. Returns {@link #DELETED}, {@link #WAITING}, or the reason for a rejection. */
   private String deleteFor(long ms) {
     for (long until = nowMs + ms; nowMs < until && !image.isDeleted(ID); nowMs += 100) {
       ControllerResponse answer =
@@ -95,16 +97,16 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
         responses.remove().run();
       }
     }
-    return image.isDeleted(ID) ? "deleted" : "waits";
+    return image.isDeleted(ID) ? DELETED : WAITING;
   }
 
   @Test
   void a_deletion_waits_for_a_slow_upload_and_then_for_the_backup() {
-    assertEquals("waits", deleteFor(60_000));
+    assertEquals(WAITING, deleteFor(60_000));
     uploaded = 10;
-    assertEquals("waits", deleteFor(1_000));
+    assertEquals(WAITING, deleteFor(1_000));
     backup = BackupResponses.done(List.of(new Backup(new UUID(2, 2), 1, nowMs)), 1);
-    assertEquals("deleted", deleteFor(100));
+    assertEquals(DELETED, deleteFor(100));
   }
 
   @Test
@@ -123,7 +125,7 @@ class BackupBeforeTopicDeletionTest extends QuietPort {
   @Test
   void deleting_a_leaderless_topic_waits_for_an_election_and_is_then_rejected() {
     lead(PartitionState.NO_LEADER);
-    assertEquals("waits", deleteFor(4_000));
+    assertEquals(WAITING, deleteFor(4_000));
     assertThat(deleteFor(2_000)).contains("'orders' is unavailable");
   }
 

@@ -33,7 +33,7 @@ class BackupCoreTest extends QuietPort {
   }
 
   private BackupTaskState ask(int call, BackupTask.Kind kind) {
-    BackupTask task = new BackupTask(kind, "", null, 0, "", "");
+    BackupTask task = new BackupTask(kind, /* url= */ "", /* clusterId= */ null, /* timeMs= */ 0, /* topic= */ "", /* newName= */ "");
     return (BackupTaskState)
         core.asked(new ControllerRequest.RunBackupTask(new UUID(0, call), task, null));
   }

@@ -137,14 +137,7 @@ class ManyUploadsTest extends QuietPort {
     new BackupCatalog(store).write(cut());
     return new BackupLogReader(
         catalogs,
-        new RestoreState(
-            RestoreState.Phase.FILLING,
-            "",
-            cut().backup(),
-            0,
-            RestoreState.TopicCopy.NONE,
-            false,
-            0),
+        new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", cut().backup(), /* askedMs= */ 0, RestoreState.TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0),
         ID);
   }
 

@@ -86,8 +86,7 @@ public final class ScriptedCluster extends QuietPort {
   public void restartAt(String address) {
     process = IDS.incrementAndGet();
     apply(
-        new MetadataRecord.BrokerRegistered(
-            1, new UUID(0, process), new UUID(0, 1), address, 0, "", 1 << 20, "", 0, "", 1, 2));
+        new MetadataRecord.BrokerRegistered(/* brokerId= */ 1, /* incarnation= */ new UUID(0, process), /* directoryId= */ new UUID(0, 1), address, /* livenessPort= */ 0, /* rack= */ "", /* maxMessageBytes= */ 1 << 20, /* kafkaAddress= */ "", /* clientPort= */ 0, /* version= */ "", /* minLevel= */ 1, /* maxLevel= */ 2));
     apply(new MetadataRecord.BrokerUnfenced(1, image.brokers().get(1).epoch()));
     fenced = new FencedObjectStore(catalog.store(), new Host());
     newController();
@@ -110,10 +109,10 @@ public final class ScriptedCluster extends QuietPort {
   }
 
   public void lead(PartitionId id, int leader) {
-    List<Integer> replicas = List.of(Math.max(1, leader));
+    
     apply(
         new MetadataRecord.PartitionChanged(
-            id, new PartitionState(replicas, replicas, List.of(), leader, 0, 0, false)));
+            id, SingleReplicaStates.ledBy(leader)));
   }
 
   public static void run(long ms, ScriptedCluster... clusters) {

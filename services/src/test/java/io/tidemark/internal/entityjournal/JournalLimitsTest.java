@@ -1,5 +1,9 @@
 package io.tidemark.internal.entityjournal;
 
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.Arguments;
+import java.util.stream.Stream;
+import java.util.ArrayList;
 import static io.tidemark.internal.entityjournal.JournalCommand.ANY;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -100,23 +104,54 @@ class JournalLimitsTest {
     assertEquals(0.75, memory.usedRatio(CapacityLimit.OUTBOXES));
   }
 
-  /** The fields are compaction limits, purges, epochs, tags and the last offset. */
-  @ParameterizedTest
-  @CsvSource({
-    "-1, length -1",
-    "2000000000, length 2000000000",
-    "0 2000000000, length 2000000000",
-    "0 0 2 5 5 4 4, not increasing",
-    "0 0 0 4097, value 4097",
-    "0 0 0 1 7 0 1 0 1 0, value 0",
-    "0 0 0 1 7 128 32769, value 32769",
-    "0 0 0 1 7 128 1 9 8 0, value 8",
-    "0 0 0 0, end inside a number",
-    "0 0 0 0 0 0, after the last field"
-  })
-  void a_malformed_checkpoint_fails_its_restore(String fields, String reason) {
+  /** Collects the numbers of a checkpoint in the order of the calls, without validating them. */
+private static final class CheckpointFields {
+private static final long TAG_HASH = 7;
+
+private final List<Long> numbers = new ArrayList<>();
+
+CheckpointFields purgeCount(long count) { return add(count); }
+
+CheckpointFields epochCount(long count) { return add(count); }
+
+CheckpointFields epoch(int epoch, long startOffset) { return add(epoch).add(startOffset); }
+
+CheckpointFields tagCount(long count) { return add(count); }
+
+CheckpointFields oneTagWithGap(long gap) { return tagCount(1).add(TAG_HASH).add(gap); }
+
+CheckpointFields rangeCount(long count) { return add(count); }
+
+CheckpointFields oneRange(long start, long end) { return rangeCount(1).add(start).add(end); }
+
+CheckpointFields lastOffset(long offset) { return add(offset); }
+
+CheckpointFields add(long number) { numbers.add(number); return this; }
+
+Arguments failsWith(String reason) { return Arguments.of(numbers, reason); }
+}
+
+private static CheckpointFields compactionLimitCount(long count) { return new CheckpointFields().add(count); }
+
+private static CheckpointFields emptyUpToTags() { return compactionLimitCount(0).purgeCount(0).epochCount(0); }
+
+static Stream<Arguments> malformedCheckpoints() { return Stream.of(
+compactionLimitCount(-1).failsWith("length -1"),
+compactionLimitCount(2_000_000_000).failsWith("length 2000000000"),
+compactionLimitCount(0).purgeCount(2_000_000_000).failsWith("length 2000000000"),
+compactionLimitCount(0).purgeCount(0).epochCount(2).epoch(5, /* startOffset= */ 5).epoch(4, /* startOffset= */ 4).failsWith("not increasing"),
+emptyUpToTags().tagCount(4_097).failsWith("value 4097"),
+emptyUpToTags().oneTagWithGap(0).oneRange(0, 1).lastOffset(0).failsWith("value 0"),
+emptyUpToTags().oneTagWithGap(128).rangeCount(32_769).failsWith("value 32769"),
+emptyUpToTags().oneTagWithGap(128).oneRange(9, 8).lastOffset(0).failsWith("value 8"),
+emptyUpToTags().tagCount(0).failsWith("end inside a number"),
+emptyUpToTags().tagCount(0).lastOffset(0).add(0).failsWith("after the last field")); }
+
+@ParameterizedTest
+@MethodSource("malformedCheckpoints")
+void a_malformed_checkpoint_fails_its_restore(List<Long> fields, String reason) {
     CheckpointWriter out = new CheckpointWriter();
-    Arrays.stream(fields.split(" ")).mapToLong(Long::parseLong).forEach(out.fields::number);
+    fields.stream().mapToLong(Long::longValue).forEach(out.fields::number);
     out.addIndex(new StreamIndex(new UUID(1, 1)));
     CheckpointReader in = new CheckpointReader(out.finish(null));
 

@@ -23,6 +23,6 @@ class RecordTimestampClockTest {
 
   @Test
   void when_node_clocks_disagree_timestamps_advance_from_the_last_timestamp_by_the_elapsed_time() {
-    assertEquals(101_000, clock.next(new AgreedTime(0, 900_000, true), SECOND));
+    assertEquals(101_000, clock.next(new AgreedTime(/* earliestMs= */ 0, /* latestMs= */ 900_000, /* isKnown= */ true), SECOND));
   }
 }

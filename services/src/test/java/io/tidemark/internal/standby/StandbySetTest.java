@@ -76,11 +76,13 @@ class StandbySetTest {
   void a_followers_loaded_status_expires_after_3_seconds_but_a_leaders_status_does_not() {
     set.host("hosted");
     set.imageChanged(cluster.image);
-    set.reported(new StandbyStatus("hosted", partition, false, true, false, 0, 0, 0, null), 0);
+    set.reported(loadedStatus(/* leads= */ false), 0);
     assertEquals(List.of(partition), set.loaded(2_999_999_999L));
     assertEquals(List.of(), set.loaded(3_000_000_000L));
-    set.reported(new StandbyStatus("hosted", partition, true, true, true, 0, 0, 0, null), 0);
+    set.reported(loadedStatus(/* leads= */ true), 0);
     assertEquals(List.of(partition), set.calling());
     assertEquals(List.of(partition), set.loaded(3_000_000_000L));
   }
+
+private StandbyStatus loadedStatus(boolean leads) { return new StandbyStatus("hosted", partition, leads, /* loaded= */ true, /* mayRunExternalCalls= */ leads, /* appliedOffset= */ 0, /* sessions= */ 0, /* timestampMs= */ 0, /* state= */ null); }
 }

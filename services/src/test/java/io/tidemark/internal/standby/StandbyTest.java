@@ -127,7 +127,7 @@ class StandbyTest {
   StandbyTest() {
     add(new MetadataRecord.TopicCreated("__journal", PARTITION.topicId(), Map.of()));
     start();
-    elected(0, List.of(1, 2));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
     fetched(0, 2, FetchResponse.Cleaned.NONE);
     tickAt(0);
   }
@@ -171,21 +171,7 @@ class StandbyTest {
     add(
         new MetadataRecord.PartitionChanged(
             PARTITION,
-            new PartitionState(
-                List.of(1, 2),
-                isr,
-                List.of(),
-                2,
-                uncleanEpoch,
-                (int) image.nextOffset(),
-                false,
-                List.of(),
-                List.of(),
-                List.of(),
-                uncleanEpoch,
-                false,
-                /* lastKnownElr= */ List.of(),
-                /* provisional= */ false)));
+            new PartitionState(/* replicas= */ List.of(1, 2), isr, /* elr= */ List.of(), /* leader= */ 2, /* leaderEpoch= */ uncleanEpoch, /* partitionEpoch= */ (int) image.nextOffset(), /* recovering= */ false, /* adding= */ List.of(), /* removing= */ List.of(), /* offline= */ List.of(), uncleanEpoch, /* pinned= */ false, /* lastKnownElr= */ List.of(), /* provisional= */ false)));
     fetch = null;
     take(standby.imageChanged(image));
   }
@@ -201,10 +187,14 @@ class StandbyTest {
     for (long offset = from; offset < to; offset++) {
       batch.append(0, ByteBuffer.wrap(new byte[] {1}), LengthPrefixedList.NONE, List.of());
     }
-    answer(FetchResponse.of(to, 0, 2, 0).withRecords(batch.build(from, 0)).with(cleaned));
+    answer(responseWithHighWatermark(to).withRecords(batch.build(from, 0)).with(cleaned));
   }
 
-  private long fetchOffset() {
+  private static FetchResponse responseWithHighWatermark(long highWatermark) { return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, /* leaderId= */ 2, /* leaderEpoch= */ 0); }
+
+private static FetchResponse.Cleaned compactedTo(long end, long tombstonesRemovedBelow) { return new FetchResponse.Cleaned(/* highWatermark= */ end, /* pass= */ 1, tombstonesRemovedBelow, end); }
+
+private long fetchOffset() {
     return ((FetchRequest) fetch.request()).fetchOffset();
   }
 
@@ -215,10 +205,10 @@ class StandbyTest {
   @Test
   void
       after_an_unclean_election_the_standby_reloads_from_offset_0_once_its_replica_is_in_the_isr() {
-    elected(1, List.of(2));
+    elected(/* uncleanEpoch= */ 1, /* isr= */ List.of(2));
     assertNull(fetch);
 
-    elected(1, List.of(1, 2));
+    elected(/* uncleanEpoch= */ 1, /* isr= */ List.of(1, 2));
 
     assertEquals(0, fetchOffset());
     assertEquals(2, hosts.size());
@@ -228,13 +218,13 @@ class StandbyTest {
   void a_new_replica_has_loaded_only_when_it_has_caught_up_after_joining_the_isr() {
     checkpoint = null;
     start();
-    elected(0, List.of(2));
-    answer(FetchResponse.of(0, 0, 2, 0));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(2));
+    answer(responseWithHighWatermark(0));
     tickAt(0);
     assertFalse(isLoaded, "its log is still empty");
 
     CoordinatorRuntimeEffect.Send earlier = fetch;
-    elected(0, List.of(1, 2));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
     fetch = earlier;
     fetched(0, 2, FetchResponse.Cleaned.NONE);
     tickAt(0);
@@ -249,11 +239,11 @@ class StandbyTest {
   void a_replica_that_has_left_the_isr_stops_counting_as_loaded() {
     assertTrue(isLoaded);
     CoordinatorRuntimeEffect.Send earlier = fetch;
-    elected(0, List.of(2));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(2));
     fetch = earlier;
 
-    answer(FetchResponse.of(2, 0, 2, 0));
-    answer(FetchResponse.of(2, 0, 2, 0));
+    answer(responseWithHighWatermark(2));
+    answer(responseWithHighWatermark(2));
     tickAt(0);
 
     assertFalse(isLoaded);
@@ -261,10 +251,10 @@ class StandbyTest {
 
   @Test
   void the_standby_is_not_caught_up_until_it_reaches_the_high_watermark_of_the_last_compaction() {
-    fetched(2, 4, new FetchResponse.Cleaned(6, 1, 0, 6));
+    fetched(2, 4, compactedTo(6, /* tombstonesRemovedBelow= */ 0));
     assertFalse(host().isCaughtUp());
 
-    fetched(4, 6, new FetchResponse.Cleaned(6, 1, 0, 6));
+    fetched(4, 6, compactedTo(6, /* tombstonesRemovedBelow= */ 0));
     assertTrue(host().isCaughtUp());
   }
 
@@ -301,7 +291,7 @@ class StandbyTest {
 
   /** Ends the waiting fetch without records. */
   private void becomeIdle() {
-    answer(FetchResponse.of(host().applied(), 0, 2, 0));
+    answer(responseWithHighWatermark(host().applied()));
   }
 
   private boolean fetchesBatch() {
@@ -317,7 +307,7 @@ class StandbyTest {
   }
 
   private void leaderReportsHighWatermark(long offset) {
-    var response = FetchResponse.of(offset, 0, 2, 0);
+    var response = responseWithHighWatermark(offset);
     take(standby.answered(requestToLeader.requestId(), response));
   }
 
@@ -395,8 +385,8 @@ class StandbyTest {
   }
 
   private void answerChecksOfCheckpoint(FetchResponse.Cleaned cleaned) {
-    elected(0, List.of(1, 2));
-    answer(FetchResponse.of(2, 0, 2, 0));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    answer(responseWithHighWatermark(2));
     fetched(0, 2, cleaned);
   }
 
@@ -408,7 +398,7 @@ class StandbyTest {
   void compaction_is_allowed_only_after_the_standby_has_loaded() {
     compactionLimits.clear();
     start();
-    elected(0, List.of(1, 2));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
 
     tickAt(1);
     assertThat(compactionLimits).isEmpty();
@@ -441,7 +431,7 @@ class StandbyTest {
   void a_checkpoint_older_than_the_last_compaction_is_deleted_if_it_cannot_be_replaced() {
     take(standby.prepareStop(() -> {}));
     isDiskFull = true;
-    fetched(2, 4, new FetchResponse.Cleaned(4, 1, 0, 4));
+    fetched(2, 4, compactedTo(4, /* tombstonesRemovedBelow= */ 0));
     tickAt(1);
     tickAt(31);
 
@@ -451,7 +441,7 @@ class StandbyTest {
   @Test
   void a_checkpoint_beyond_the_log_end_is_deleted_and_the_whole_log_is_replayed() {
     restartFromCheckpoint();
-    elected(0, List.of(1, 2));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
     answer(FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 2, 0));
     tickAt(1);
 
@@ -462,22 +452,22 @@ class StandbyTest {
   @Test
   void a_checkpoint_above_the_high_watermark_is_abandoned_only_after_a_timeout() {
     restartFromCheckpoint();
-    elected(0, List.of(1, 2));
-    answer(FetchResponse.of(1, 0, 2, 0));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    answer(responseWithHighWatermark(1));
     tickAt(60);
     assertEquals(2, fetchOffset());
     assertFalse(host().isCaughtUp());
 
-    answer(FetchResponse.of(1, 0, 2, 0));
+    answer(responseWithHighWatermark(1));
     assertEquals(0, fetchOffset());
   }
 
   @Test
   void while_the_log_serves_no_records_the_checkpoint_is_abandoned_only_after_a_timeout() {
     restartFromCheckpoint();
-    elected(0, List.of(1, 2));
-    answer(FetchResponse.of(2, 0, 2, 0));
-    answer(FetchResponse.of(1, 0, 2, 0));
+    elected(/* uncleanEpoch= */ 0, /* isr= */ List.of(1, 2));
+    answer(responseWithHighWatermark(2));
+    answer(responseWithHighWatermark(1));
     tickAt(60);
     assertEquals(2, fetchOffset());
 
@@ -488,7 +478,7 @@ class StandbyTest {
   @Test
   void a_checkpoint_from_before_an_unclean_election_is_ignored() {
     restartFromCheckpoint();
-    elected(1, List.of(1, 2));
+    elected(/* uncleanEpoch= */ 1, /* isr= */ List.of(1, 2));
 
     assertEquals(0, fetchOffset());
   }
@@ -496,7 +486,7 @@ class StandbyTest {
   @Test
   void a_checkpoint_from_before_a_tombstone_that_compaction_removed_is_ignored() {
     restartFromCheckpoint();
-    answerChecksOfCheckpoint(new FetchResponse.Cleaned(4, 1, 3, 4));
+    answerChecksOfCheckpoint(compactedTo(4, /* tombstonesRemovedBelow= */ 3));
 
     assertEquals(0, fetchOffset());
   }
@@ -527,7 +517,7 @@ class StandbyTest {
   void
       a_checkpoint_with_an_invalid_length_or_count_is_reported_as_damaged_and_the_whole_log_is_replayed(
           String damage, int position, int value) {
-    var replies = ReplicatedSession.Replies.of(1, 7, 0, 0, List.of(ByteBuffer.allocate(3)));
+    var replies = ReplicatedSession.Replies.of(/* offset= */ 1, /* secret= */ 7, /* acknowledgedBelow= */ 0, /* firstSequence= */ 0, List.of(ByteBuffer.allocate(3)));
     ((LogApplier) host()).runtime.sessions.put(1L, ReplicatedSession.after(null, 1, replies));
     restartFromCheckpoint();
     new CheckpointReader(checkpoint).fields.bytes().putInt(position, value);

@@ -63,7 +63,16 @@ class StateExceptionGuardTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
 
-  /** Stores each command as a key. Some words have a bug. */
+  // These commands and queries get special treatment from the state under test.
+private static final String DEFERS_ITS_REPLY = "wait";
+private static final String WRITES_OVERSIZED_RECORD = "huge";
+private static final String VIOLATES_INVARIANT = "violation";
+private static final String THROWS = "bug";
+
+/** The reply to a command or query that was rejected. */
+private static final String REJECTION = "refused";
+
+/** Stores each command as a record's key, and echoes commands and queries in its replies. */
   private class Words implements ReplicatedState {
     private ReplicatedStateLog log;
 
@@ -90,13 +99,13 @@ class StateExceptionGuardTest {
 
     @Override
     public ByteBuffer command(ByteBuffer word) {
-      if (text(word).equals("wait")) {
+      if (text(word).equals(DEFERS_ITS_REPLY)) {
         log.append(word.slice(), LengthPrefixedList.NONE, List.of(), null);
         return null;
       }
       log.append(
           word.slice(),
-          ByteBuffer.allocate(text(word).equals("huge") ? 2 << 20 : 0),
+          ByteBuffer.allocate(text(word).equals(WRITES_OVERSIZED_RECORD) ? 2 << 20 : 0),
           List.of(),
           null);
       return echo(word);
@@ -109,8 +118,8 @@ class StateExceptionGuardTest {
 
     private ByteBuffer echo(ByteBuffer word) {
       STATE_HAS_ONLY_COMMITTED_RECORDS.check(
-          !text(word).equals("violation"), "%s in %s", text(word), PARTITION);
-      if (text(word).equals("bug")) {
+          !text(word).equals(VIOLATES_INVARIANT), "%s in %s", text(word), PARTITION);
+      if (text(word).equals(THROWS)) {
         throw new IllegalStateException("a bug");
       }
       return word;
@@ -118,7 +127,7 @@ class StateExceptionGuardTest {
 
     @Override
     public ByteBuffer refusal(ErrorCode error, String reason) {
-      return UTF_8.encode("refused");
+      return UTF_8.encode(REJECTION);
     }
   }
 
@@ -148,7 +157,7 @@ class StateExceptionGuardTest {
   private int faults;
 
   StateExceptionGuardTest() {
-    var state = new PartitionState(List.of(1), List.of(1), List.of(), 1, 1, 1, false);
+    var state = new PartitionState(/* replicas= */ List.of(1), /* isr= */ List.of(1), /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false);
     effects.addAll(
         standby.imageChanged(
             MetadataImage.EMPTY
@@ -216,7 +225,7 @@ class StateExceptionGuardTest {
 
   @Test
   void a_violated_invariant_in_a_query_is_not_turned_into_an_error_reply() {
-    assertThatThrownBy(() -> call(OperationKind.READ_LOCAL, "violation"))
+    assertThatThrownBy(() -> call(OperationKind.READ_LOCAL, VIOLATES_INVARIANT))
         .isInstanceOf(InvariantError.class);
   }
 
@@ -235,7 +244,7 @@ class StateExceptionGuardTest {
 
         Response response =
             LoggingTestKit.error(InvariantError.class)
-                .expect(kit.system(), () -> ask(kit, actor, "before", "violation"));
+                .expect(kit.system(), () -> ask(kit, actor, "before", VIOLATES_INVARIANT));
         askUntilAccepted(kit, actor, "before", "after");
 
         assertEquals(ErrorCode.NOT_COORDINATOR, response.error());
@@ -249,18 +258,12 @@ class StateExceptionGuardTest {
 
     private ActorRef<CoordinatorRuntimeActor.Command> spawnStandby(ActorTestKit kit) {
       ClusterClock.get(kit.system())
-          .set(new AgreedTimeOffsets(0, 0, /* isKnown= */ true, /* isLone= */ false));
+          .set(new AgreedTimeOffsets(/* earliestMs= */ 0, /* latestMs= */ 0, /* isKnown= */ true, /* isLone= */ false));
       var words =
           new Standby.Setup(
               1, PARTITION, it -> new Words(), status -> {}, SessionRequest.SESSION_TIMEOUT_NANOS);
       var setup =
-          new CoordinatorRuntimeActor.Setup(
-              1,
-              firstRequestId -> new Standby(words, firstRequestId),
-              (request, answer) -> answer.accept(replica.answer(request)),
-              /* remote= */ null,
-              /* controller= */ null,
-              (partition, limit) -> {});
+          new CoordinatorRuntimeActor.Setup(/* self= */ 1, firstRequestId -> new Standby(words, firstRequestId), (request, answer) -> answer.accept(replica.answer(request)), /* remote= */ null, /* controller= */ null, (partition, limit) -> {});
       var actor =
           kit.spawn(
               ActorFailurePolicy.KEEP_RESTARTING.supervise(CoordinatorRuntimeActor.create(setup)));
@@ -294,10 +297,10 @@ class StateExceptionGuardTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"bug", "huge", ""})
+  @ValueSource(strings = {THROWS, WRITES_OVERSIZED_RECORD, ""})
   void a_command_that_throws_is_rejected_without_a_record_and_the_rest_of_its_batch_is_applied(
       String bad) {
-    assertEquals(List.of("a", "refused", "b"), replies(OperationKind.COMMAND, "a", bad, "b"));
+    assertEquals(List.of("a", REJECTION, "b"), replies(OperationKind.COMMAND, "a", bad, "b"));
     assertEquals(List.of("a", "b"), applied);
     assertEquals(1, faults);
   }
@@ -317,24 +320,24 @@ class StateExceptionGuardTest {
             calls.command(session, sequenceNumber, LengthPrefixedList.NONE, size -> {});
     IntStream.rangeClosed(1, 1_000)
         .forEach(it -> assertThrows(IllegalStateException.class, () -> run.apply(it)));
-    assertEquals("refused", text(run.apply(1)));
+    assertEquals(REJECTION, text(run.apply(1)));
 
     assertThrows(IllegalStateException.class, () -> run.apply(1_001));
 
-    assertEquals("refused", text(run.apply(2)));
-    assertEquals("refused", text(run.apply(1_001)));
+    assertEquals(REJECTION, text(run.apply(2)));
+    assertEquals(REJECTION, text(run.apply(1_001)));
     assertThrows(IllegalStateException.class, () -> run.apply(1));
   }
 
   @Test
   void a_query_that_throws_is_rejected_and_the_rest_of_its_batch_succeeds() {
-    assertEquals(List.of("a", "refused", "b"), replies(OperationKind.READ_LOCAL, "a", "bug", "b"));
+    assertEquals(List.of("a", REJECTION, "b"), replies(OperationKind.READ_LOCAL, "a", THROWS, "b"));
   }
 
   @Test
   void a_partial_response_to_a_batch_with_a_waiting_command_carries_a_committed_log_position() {
     List<Long> uncommitted = new ArrayList<>();
-    ByteBuffer calls = LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode("wait")));
+    ByteBuffer calls = LengthPrefixedList.join(List.of(UTF_8.encode("a"), UTF_8.encode(DEFERS_ITS_REPLY)));
     effects.addAll(
         standby.asked(
             commands(calls), it -> uncommitted.add(((Replied) it).position() - host.applied())));

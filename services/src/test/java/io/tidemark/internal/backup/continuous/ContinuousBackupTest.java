@@ -53,7 +53,7 @@ class ContinuousBackupTest {
   private String uploadGarbage() {
     String name =
         cluster.catalog.folder(cluster.image.clusterId(), orders).path()
-            + new ObjectName(1, 0, 0, 0, 0, 9, null);
+            + new ObjectName(/* endOffset= */ 1, /* firstOffset= */ 0, /* epoch= */ 0, /* maxTimestamp= */ 0, /* uploadedAtMs= */ 0, /* batchBytes= */ 9, /* base= */ null);
     store.put(name, List.of(ByteBuffer.allocate(20)));
     cluster.ends.put(orders, 1L);
     return name;
@@ -62,19 +62,7 @@ class ContinuousBackupTest {
   private void commit(PartitionId coordinator, PartitionId written) {
     var producer = new TransactionRecord.Identity(1, (short) 0);
     var record =
-        new TransactionRecord.Changed(
-            0,
-            "id",
-            new TransactionRecord.Owner(new UUID(0, 0), "", 0, 1),
-            producer,
-            producer,
-            producer,
-            false,
-            1,
-            TransactionState.PREPARE_COMMIT,
-            List.of(written),
-            0,
-            0);
+        new TransactionRecord.Changed(/* epoch= */ 0, "id", new TransactionRecord.Owner(new UUID(0, 0), /* name= */ "", /* sinceMs= */ 0, /* timeoutMs= */ 1), /* current= */ producer, /* last= */ producer, /* marker= */ producer, /* legacy= */ false, /* number= */ 1, TransactionState.PREPARE_COMMIT, List.of(written), /* startedMs= */ 0, /* updatedMs= */ 0);
     long from = transactions.endOffset();
     PendingBatches pending = new PendingBatches(0, from);
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);

@@ -1,5 +1,6 @@
 package io.tidemark.internal.backup.restore;
 
+import io.tidemark.internal.backup.SingleReplicaStates;
 import static io.tidemark.internal.backup.ScriptedCluster.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -73,7 +74,7 @@ class TieredObjectCopierTest {
             new MetadataRecord.TopicCreated(
                 "orders", ORDERS.topicId(), Map.of(TopicConfig.REMOTE_STORAGE, "true")),
             new MetadataRecord.PartitionChanged(
-                ORDERS, new PartitionState(List.of(1), List.of(1), List.of(), 1, 0, 0, false)));
+                ORDERS, SingleReplicaStates.ledBy(1)));
     Backup backup = new Backup(SOURCE, 1, 1_000);
     BackupManifest.PartitionRange part =
         new BackupManifest.PartitionRange(new LogRange(0, 1, log.epochs()), 1);
@@ -83,8 +84,7 @@ class TieredObjectCopierTest {
     copies =
         new TieredObjectCopier(
             port,
-            new RestoreState(
-                RestoreState.Phase.FILLING, "", backup, 0, RestoreState.TopicCopy.NONE, true, 0));
+            new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", backup, /* askedMs= */ 0, RestoreState.TopicCopy.NONE, /* tiers= */ true, /* fencedBelow= */ 0));
     copies.haveCopied(topic);
     port.runOffloaded();
   }
@@ -106,7 +106,7 @@ class TieredObjectCopierTest {
   }
 
   private ObjectName upload(long timeMs) {
-    return new ObjectUpload(log, 0, 1, ProducerStates.EMPTY, null, 1_024)
+    return new ObjectUpload(log, /* fromOffset= */ 0, /* limitOffset= */ 1, ProducerStates.EMPTY, /* base= */ null, /* maxBytes= */ 1_024)
         .run((start, limit, bytes) -> RecordBatches.join(batches.list()), source, timeMs)
         .name();
   }

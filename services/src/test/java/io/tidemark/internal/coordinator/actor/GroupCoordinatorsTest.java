@@ -68,12 +68,9 @@ class GroupCoordinatorsTest {
         kit.spawn(
             ActorFailurePolicy.RESTART.supervise(
                 CoordinatorRuntimeActor.create(
-                    new CoordinatorRuntimeActor.Setup(
-                        SELF,
-                        id ->
+                    new CoordinatorRuntimeActor.Setup(SELF, id ->
                             new CoordinatorRuntime(
-                                SELF, List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT)), id),
-                        (request, answer) -> {
+                                SELF, List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT)), id), (request, answer) -> {
                           if (failures.getAndDecrement() > 0) {
                             throw new IllegalStateException("fails as the test says");
                           }
@@ -81,10 +78,7 @@ class GroupCoordinatorsTest {
                               List.of(replica, second)
                                   .get(request.partition().partition())
                                   .answer(request));
-                        },
-                        null,
-                        null,
-                        null))));
+                        }, /* remote= */ null, /* controller= */ null, /* compactionLimits= */ null))));
   }
 
   @AfterEach
@@ -104,10 +98,10 @@ class GroupCoordinatorsTest {
             new TopicCreated(TopicName.GROUPS, GROUPS, Map.of()),
             new PartitionChanged(
                 new PartitionId(GROUPS, 0),
-                new PartitionState(all, all, List.of(), broker, epoch, epoch, false)),
+                new PartitionState(all, all, /* elr= */ List.of(), broker, epoch, epoch, /* recovering= */ false)),
             new TopicCreated("orders", ORDERS, Map.of()),
             new PartitionChanged(
-                ORDERS_0, new PartitionState(all, all, List.of(), 1, 1, 1, false)));
+                ORDERS_0, new PartitionState(all, all, /* elr= */ List.of(), /* leader= */ 1, /* leaderEpoch= */ 1, /* partitionEpoch= */ 1, /* recovering= */ false)));
     for (MetadataRecord record : records) {
       image = image.apply(image.nextOffset(), record);
     }

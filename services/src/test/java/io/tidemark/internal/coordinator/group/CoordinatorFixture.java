@@ -149,7 +149,7 @@ final class CoordinatorFixture {
     return heartbeat(member, Heartbeat.JOIN, 0);
   }
 
-  /** With all that it was given: as a member that has taken over its last answer. */
+  /** Sends a heartbeat with the generation and version of the member's last assignment. */
   Assigned beat(String member, Integer... reads) {
     Assigned known = last.get(member);
     return (Assigned) heartbeat(member, known.generation(), known.version(), reads);
@@ -168,7 +168,9 @@ final class CoordinatorFixture {
     return response;
   }
 
-  GroupResponse commit(String member, int generation, int partition, long offset) {
+  GroupResponse commitAsNonMember(PartitionId partition, long offset) { return commit(/* member= */ "", /* generation= */ 0, partition, offset); }
+
+GroupResponse commit(String member, int generation, PartitionId partition, long offset) {
     return ask(
         new CommitOffsets(
             GROUP,
@@ -176,7 +178,7 @@ final class CoordinatorFixture {
             generation,
             last.containsKey(member) ? last.get(member).version() : 0,
             nextToken + 1,
-            List.of(new CommittedOffset(partition(partition), offset, 3))));
+            List.of(new CommittedOffset(partition, offset, /* leaderEpoch= */ 3))));
   }
 
   void pass(long ms) {

@@ -23,7 +23,7 @@ final class CopyLedger {
   private final boolean isExactlyOnce;
   private final Map<PartitionId, Long> next = new HashMap<>();
   private final Map<PartitionId, Long> offsets = new HashMap<>();
-  private GroupChanged group = new GroupChanged(0, "", 0, List.of(), 0, List.of());
+  private GroupChanged group = new GroupChanged(/* epoch= */ 0, /* groupId= */ "", /* generation= */ 0, /* members= */ List.of(), /* memberEpoch= */ 0, /* classic= */ List.of());
   private long changedAt;
 
   CopyLedger(GroupSimulation sim, boolean isExactlyOnce) {

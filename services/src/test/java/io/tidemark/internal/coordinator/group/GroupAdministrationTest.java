@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.nonMemberCommit;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -41,8 +42,8 @@ class GroupAdministrationTest {
   @Test
   void an_offset_can_be_deleted_while_its_commit_is_still_being_written() {
     coordinator.hold();
-    coordinator.commit("", 0, 0, 7);
-    coordinator.commit("", 0, 0, 8);
+    coordinator.commitAsNonMember(CoordinatorFixture.partition(0), /* offset= */ 7);
+    coordinator.commitAsNonMember(CoordinatorFixture.partition(0), /* offset= */ 8);
     coordinator.send(deleteOffsets);
     commitAllAndFailOver();
     assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, coordinator.ask(new DescribeGroup(GROUP)).error());
@@ -51,7 +52,7 @@ class GroupAdministrationTest {
   @Test
   void a_pending_group_deletion_does_not_delete_a_new_group_with_the_same_id() {
     coordinator.hold();
-    coordinator.commit("", 0, 0, 7);
+    coordinator.commitAsNonMember(CoordinatorFixture.partition(0), /* offset= */ 7);
     coordinator.join("a");
     coordinator.send(new Leave(GROUP, "a"));
     coordinator.send(new DeleteGroup(GROUP));
@@ -76,7 +77,7 @@ class GroupAdministrationTest {
     var offset =
         new CommittedOffset(CoordinatorFixture.partition(partition), 1, 1, "m".repeat(4_096));
     return coordinator
-        .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
+        .ask(nonMemberCommit(GROUP, List.of(offset)))
         .error();
   }
 
@@ -89,7 +90,7 @@ class GroupAdministrationTest {
       assertEquals(
           ErrorCode.NONE,
           coordinator
-              .ask(new GroupRequest.CommitOffsets(GROUP, "", 0, 0, 0, List.of(offset)))
+              .ask(nonMemberCommit(GROUP, List.of(offset)))
               .error());
     }
     assertTrue(

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.nonMemberCommit;
 import static io.tidemark.internal.coordinator.group.GroupSimulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
@@ -46,7 +47,7 @@ final class GroupBacklog {
         new CommittedOffset(new PartitionId(GroupSimulation.TOPIC_ID, 0), commits, 0);
     sim.ask(
         sim.leader,
-        new CommitOffsets(group, "", 0, 0, commits, List.of(offset)),
+        nonMemberCommit(group, /* sequence= */ commits, List.of(offset)),
         response -> sim.count("lone-commit-" + response.error()));
   }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.joinRequest;
+import static io.tidemark.internal.coordinator.group.GroupFixtures.owning;
+import static io.tidemark.internal.coordinator.group.GroupFixtures.nonMemberCommit;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.partition;
@@ -36,14 +39,16 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class GroupCoordinatorTest {
-  private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
+  private static final GroupSettings FREQUENT_REWRITES = new GroupSettings(/* maxGroups= */ 10, /* maxMembers= */ 10, /* maxMemberBytes= */ 1 << 16, new CoordinatorSettings(/* maxPendingReplies= */ 100, /* appendBytes= */ 1 << 10, /* rewriteBytes= */ 2_000, /* retryBackoffMs= */ 100), /* offsetsRetentionMs= */ 60_000);
+
+private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
 
   @Test
   void the_first_member_gets_all_partitions_once_its_generation_is_committed() {
     coordinator.hold();
     long token =
         coordinator.send(
-            new Heartbeat(GROUP, "a", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000));
+            joinRequest("a", List.of("orders")));
     GroupResponse before = coordinator.replies.get(token);
 
     coordinator.commit();
@@ -60,10 +65,10 @@ class GroupCoordinatorTest {
     Assigned joined = (Assigned) coordinator.join("b");
     assertEquals(Set.of(), numbers(joined), "nothing is free");
 
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("a", 0, 1, 2, 3).error());
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("a", owning(0, 1, 2, 3)).error());
     Set<Integer> kept = numbers(coordinator.last.get("a"));
     assertEquals(2, kept.size());
-    coordinator.beat("a", 0, 1, 2, 3);
+    coordinator.beat("a", owning(0, 1, 2, 3));
     assertNull(coordinator.beat("b").partitions(), "a still reads everything");
 
     coordinator.beat("a", kept.toArray(Integer[]::new));
@@ -85,8 +90,8 @@ class GroupCoordinatorTest {
     assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("b").error());
     assertEquals(Set.of(0, 1, 2, 3), numbers(coordinator.last.get("b")));
     assertEquals(
-        ErrorCode.UNKNOWN_MEMBER_ID, coordinator.heartbeat("a", 1, 1L << 40, 0, 1, 2, 3).error());
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commit("a", 1, 0, 7).error());
+        ErrorCode.UNKNOWN_MEMBER_ID, coordinator.heartbeat("a", /* generation= */ 1, /* version= */ 1L << 40, owning(0, 1, 2, 3)).error());
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commit("a", /* generation= */ 1, partition(0), /* offset= */ 7).error());
   }
 
   @Test
@@ -95,12 +100,12 @@ class GroupCoordinatorTest {
     MemoryBudget memory = new MemoryBudget(1 << 20);
     coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
     coordinator.join("a");
-    coordinator.commit("a", 1, 0, 7);
+    coordinator.commit("a", /* generation= */ 1, partition(0), /* offset= */ 7);
     MemoryAccount others = memory.open(MemoryCategory.COORDINATORS, "others");
     others.set(others.limit());
 
-    assertEquals(ErrorCode.NONE, coordinator.commit("a", 1, 0, 8).error());
-    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.commit("a", 1, 1, 8).error());
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", /* generation= */ 1, partition(0), /* offset= */ 8).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.commit("a", /* generation= */ 1, partition(1), /* offset= */ 8).error());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("b").error());
   }
 
@@ -111,7 +116,7 @@ class GroupCoordinatorTest {
     coordinator.core.countIn(memory.open(MemoryCategory.COORDINATORS, "groups"));
     memory.open(MemoryCategory.KEYS, "others").set(memory.total());
     assertEquals(ErrorCode.NONE, coordinator.join("a").error());
-    coordinator.commit("a", 1, 0, 7);
+    coordinator.commit("a", /* generation= */ 1, partition(0), /* offset= */ 7);
     coordinator.pass(1_000);
 
     for (CapacityLimit limit : EnumSet.range(CapacityLimit.GROUPS, CapacityLimit.GROUP_OFFSETS)) {
@@ -137,9 +142,9 @@ class GroupCoordinatorTest {
     coordinator.join("a");
     coordinator.join("b");
 
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("a", 1, 0, 7).error());
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("b", 2, 0, 7).error());
-    assertEquals(ErrorCode.NONE, coordinator.commit("a", 2, 0, 7).error());
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("a", /* generation= */ 1, partition(0), /* offset= */ 7).error());
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("b", /* generation= */ 2, partition(0), /* offset= */ 7).error());
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", /* generation= */ 2, partition(0), /* offset= */ 7).error());
     assertEquals(List.of(new CommittedOffset(partition(0), 7, 3)), offsets());
   }
 
@@ -152,10 +157,10 @@ class GroupCoordinatorTest {
     coordinator.join("a");
     Assigned first = coordinator.last.get("a");
     coordinator.topic(6);
-    coordinator.beat("a", 0, 1, 2, 3);
-    coordinator.beat("a", 0, 1, 2, 3, 4, 5);
+    coordinator.beat("a", owning(0, 1, 2, 3));
+    coordinator.beat("a", owning(0, 1, 2, 3, 4, 5));
 
-    coordinator.heartbeat("a", coordinator.last.get("a").generation(), first.version(), 0);
+    coordinator.heartbeat("a", coordinator.last.get("a").generation(), first.version(), owning(0));
 
     assertEquals(Set.of(0, 1, 2, 3, 4, 5), numbers(coordinator.last.get("a")));
   }
@@ -173,14 +178,14 @@ class GroupCoordinatorTest {
 
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID,
-        coordinator.heartbeat("a", old.generation(), old.version(), 0, 1, 2, 3).error());
+        coordinator.heartbeat("a", old.generation(), old.version(), owning(0, 1, 2, 3)).error());
   }
 
   @Test
   void a_join_is_rejected_with_coordinator_load_in_progress_until_the_log_is_loaded() {
     CoordinatorFixture starting = new CoordinatorFixture();
     starting.hold();
-    starting.lead(1, 4);
+    starting.lead(/* epoch= */ 1, /* partitions= */ 4);
 
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, starting.join("a").error());
 
@@ -192,23 +197,23 @@ class GroupCoordinatorTest {
     starting.hold();
     long token =
         starting.send(
-            new Heartbeat(GROUP, "a", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000));
+            joinRequest("a", List.of("orders")));
     starting.commit();
     assertEquals(ErrorCode.NONE, starting.replies.get(token).error());
     long second =
-        starting.send(new Heartbeat(GROUP, "a", 9, 1L << 40, List.of(), List.of("orders"), 10_000));
+        starting.send(new Heartbeat(GROUP, "a", /* generation= */ 9, /* version= */ 1L << 40, /* held= */ List.of(), List.of("orders"), /* sessionTimeoutMs= */ 10_000));
     return starting.replies.get(second).error();
   }
 
   @Test
   void a_new_coordinator_restores_members_assignments_and_offsets() {
     coordinator.join("a");
-    coordinator.commit("a", 1, 2, 30);
+    coordinator.commit("a", /* generation= */ 1, partition(2), /* offset= */ 30);
     Assigned before = coordinator.last.get("a");
 
-    coordinator.lead(2, 4);
+    coordinator.lead(/* epoch= */ 2, /* partitions= */ 4);
 
-    Assigned after = coordinator.beat("a", 0, 1, 2, 3);
+    Assigned after = coordinator.beat("a", owning(0, 1, 2, 3));
     assertEquals(1, after.generation());
     assertThat(after.version()).isGreaterThan(before.version());
     assertEquals(Set.of(0, 1, 2, 3), numbers(after));
@@ -218,12 +223,12 @@ class GroupCoordinatorTest {
   @Test
   void after_a_coordinator_failover_a_members_commit_is_rejected_until_its_next_heartbeat() {
     coordinator.join("a");
-    coordinator.lead(2, 4);
+    coordinator.lead(/* epoch= */ 2, /* partitions= */ 4);
 
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("a", 1, 2, 30).error());
-    coordinator.beat("a", 0, 1, 2, 3);
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.commit("a", /* generation= */ 1, partition(2), /* offset= */ 30).error());
+    coordinator.beat("a", owning(0, 1, 2, 3));
 
-    assertEquals(ErrorCode.NONE, coordinator.commit("a", 1, 2, 30).error());
+    assertEquals(ErrorCode.NONE, coordinator.commit("a", /* generation= */ 1, partition(2), /* offset= */ 30).error());
   }
 
   @Test
@@ -233,7 +238,7 @@ class GroupCoordinatorTest {
         new OffsetsCommitted(1, GROUP, List.of(new CommittedOffset(partition(0), 99, 3)));
     coordinator.log.add(new StoredRecord<>(coordinator.log.size(), 2, late));
 
-    coordinator.lead(3, 4);
+    coordinator.lead(/* epoch= */ 3, /* partitions= */ 4);
 
     assertEquals(List.of(), offsets());
   }
@@ -244,7 +249,7 @@ class GroupCoordinatorTest {
     long token = coordinator.send(new Leave(GROUP, "nobody"));
     long waiting =
         coordinator.send(
-            new Heartbeat(GROUP, "a", Heartbeat.JOIN, 0, List.of(), List.of("orders"), 10_000));
+            joinRequest("a", List.of("orders")));
 
     coordinator.stop();
 
@@ -258,20 +263,11 @@ class GroupCoordinatorTest {
     CoordinatorFixture small =
         new CoordinatorFixture()
             .with(
-                new GroupSettings(
-                    /* maxGroups= */ 10,
-                    /* maxMembers= */ 10,
-                    /* maxMemberBytes= */ 1 << 16,
-                    new CoordinatorSettings(
-                        /* maxPendingReplies= */ 100,
-                        /* appendBytes= */ 1 << 10,
-                        /* rewriteBytes= */ 2_000,
-                        /* retryBackoffMs= */ 100),
-                    /* offsetsRetentionMs= */ 60_000));
-    small.lead(1, 4);
+                FREQUENT_REWRITES);
+    small.lead(/* epoch= */ 1, /* partitions= */ 4);
     small.join("a");
     for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
-      small.commit("a", 1, 0, i);
+      small.commit("a", /* generation= */ 1, partition(0), i);
     }
     assertThat(small.deletedBefore).isGreaterThan(0);
 
@@ -296,7 +292,7 @@ class GroupCoordinatorTest {
                         /* rewriteBytes= */ 2_000,
                         /* retryBackoffMs= */ 100),
                     /* offsetsRetentionMs= */ 60_000));
-    busy.lead(1, 4);
+    busy.lead(/* epoch= */ 1, /* partitions= */ 4);
     busy.hold();
     for (int i = 0; i < 60; i++) {
       busy.send(commitAlone("busy", i));
@@ -305,8 +301,7 @@ class GroupCoordinatorTest {
   }
 
   private static CommitOffsets commitAlone(String group, long offset) {
-    return new CommitOffsets(
-        group, "", 0, 0, offset, List.of(new CommittedOffset(partition(0), offset, 3)));
+    return nonMemberCommit(group, /* sequence= */ offset, List.of(new CommittedOffset(partition(0), offset, 3)));
   }
 
   @Test
@@ -352,18 +347,18 @@ class GroupCoordinatorTest {
 
     coordinator.topic(5);
 
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("a", 0, 1, 2, 3).error());
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, coordinator.beat("a", owning(0, 1, 2, 3)).error());
     assertEquals(2, coordinator.last.get("a").generation());
     assertEquals(Set.of(0, 1, 2, 3, 4), numbers(coordinator.last.get("a")));
   }
 
   @Test
   void a_non_member_can_commit_offsets_only_while_the_group_is_empty() {
-    assertEquals(ErrorCode.NONE, coordinator.commit("", 0, 1, 5).error());
+    assertEquals(ErrorCode.NONE, coordinator.commitAsNonMember(partition(1), /* offset= */ 5).error());
 
     coordinator.join("a");
 
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commit("", 0, 1, 6).error());
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.commitAsNonMember(partition(1), /* offset= */ 6).error());
     assertEquals(5, offsets().get(0).offset());
   }
 
@@ -375,7 +370,7 @@ class GroupCoordinatorTest {
   @Test
   void offsets_of_a_group_without_members_expire() {
     coordinator.join("a");
-    coordinator.commit("a", 1, 2, 30);
+    coordinator.commit("a", /* generation= */ 1, partition(2), /* offset= */ 30);
     coordinator.ask(new Leave(GROUP, "a"));
     coordinator.pass(1);
 
@@ -384,16 +379,16 @@ class GroupCoordinatorTest {
     coordinator.pass(1);
 
     assertEquals(List.of(), offsets());
-    coordinator.lead(2, 4);
+    coordinator.lead(/* epoch= */ 2, /* partitions= */ 4);
     assertEquals(List.of(), offsets(), "the next coordinator reads it so");
   }
 
   @Test
   void an_outboxs_offsets_survive_offset_expiry_and_a_delete_group_request() {
-    coordinator.commit("", 0, 1, 5);
+    coordinator.commitAsNonMember(partition(1), /* offset= */ 5);
     List<CommittedOffset> stored = offsets();
     String outbox = GroupRequestRules.OUTBOX_PREFIX + "orders";
-    coordinator.ask(new GroupRequest.CommitOffsets(outbox, "", 0, 0, 1, stored));
+    coordinator.ask(nonMemberCommit(outbox, /* sequence= */ 1, stored));
     coordinator.pass(1);
 
     coordinator.pass(2 * RETENTION_MS);
@@ -405,12 +400,12 @@ class GroupCoordinatorTest {
   @Test
   void a_coordinator_failover_does_not_delay_offset_expiry() {
     coordinator.join("a");
-    coordinator.commit("a", 1, 2, 30);
+    coordinator.commit("a", /* generation= */ 1, partition(2), /* offset= */ 30);
     coordinator.ask(new Leave(GROUP, "a"));
     coordinator.pass(1);
 
     coordinator.pass(RETENTION_MS / 2);
-    coordinator.lead(2, 4);
+    coordinator.lead(/* epoch= */ 2, /* partitions= */ 4);
     coordinator.pass(RETENTION_MS / 2);
 
     assertEquals(List.of(), offsets());
@@ -418,9 +413,9 @@ class GroupCoordinatorTest {
 
   @Test
   void offsets_do_not_expire_while_the_group_has_members_or_receives_commits() {
-    coordinator.commit("", 0, 1, 5);
+    coordinator.commitAsNonMember(partition(1), /* offset= */ 5);
     coordinator.pass(RETENTION_MS / 2);
-    coordinator.commit("", 0, 1, 6);
+    coordinator.commitAsNonMember(partition(1), /* offset= */ 6);
     coordinator.pass(RETENTION_MS / 2);
     coordinator.pass(RETENTION_MS / 2 - 1);
     assertEquals(6, offsets().get(0).offset());
@@ -428,7 +423,7 @@ class GroupCoordinatorTest {
     coordinator.join("a");
     for (long passed = 0; passed < 2 * RETENTION_MS; passed += SESSION_MS * 9 / 10) {
       coordinator.pass(SESSION_MS * 9 / 10);
-      coordinator.beat("a", 0, 1, 2, 3);
+      coordinator.beat("a", owning(0, 1, 2, 3));
     }
 
     assertEquals(6, offsets().get(0).offset());
@@ -437,17 +432,17 @@ class GroupCoordinatorTest {
   @Test
   void a_group_recreated_after_expiry_inherits_no_old_state() {
     coordinator.join("a");
-    coordinator.commit("a", 1, 2, 30);
+    coordinator.commit("a", /* generation= */ 1, partition(2), /* offset= */ 30);
     coordinator.ask(new Leave(GROUP, "a"));
     coordinator.pass(1);
     coordinator.pass(RETENTION_MS);
     coordinator.join("b");
-    coordinator.commit("b", coordinator.last.get("b").generation(), 0, 4);
+    coordinator.commit("b", coordinator.last.get("b").generation(), partition(0), /* offset= */ 4);
 
-    coordinator.lead(2, 4);
+    coordinator.lead(/* epoch= */ 2, /* partitions= */ 4);
 
     assertEquals(List.of(new CommittedOffset(partition(0), 4, 3)), offsets());
-    assertEquals(Set.of(0, 1, 2, 3), numbers(coordinator.beat("b", 0, 1, 2, 3)));
+    assertEquals(Set.of(0, 1, 2, 3), numbers(coordinator.beat("b", owning(0, 1, 2, 3))));
   }
 
   @Test
@@ -455,23 +450,14 @@ class GroupCoordinatorTest {
     CoordinatorFixture small =
         new CoordinatorFixture()
             .with(
-                new GroupSettings(
-                    /* maxGroups= */ 10,
-                    /* maxMembers= */ 10,
-                    /* maxMemberBytes= */ 1 << 16,
-                    new CoordinatorSettings(
-                        /* maxPendingReplies= */ 100,
-                        /* appendBytes= */ 1 << 10,
-                        /* rewriteBytes= */ 2_000,
-                        /* retryBackoffMs= */ 100),
-                    /* offsetsRetentionMs= */ 60_000));
-    small.lead(1, 4);
-    small.commit("", 0, 1, 5);
+                FREQUENT_REWRITES);
+    small.lead(/* epoch= */ 1, /* partitions= */ 4);
+    small.commitAsNonMember(partition(1), /* offset= */ 5);
     small.pass(1);
     small.pass(30_000);
     List<CommittedOffset> some = List.of(new CommittedOffset(partition(0), 7, 3));
     for (int i = 1; i <= 100 && small.deletedBefore < 0; i++) {
-      small.ask(new CommitOffsets("another", "", 0, 0, i, some));
+      small.ask(nonMemberCommit("another", /* sequence= */ i, some));
     }
     assertThat(small.deletedBefore).isGreaterThan(0);
 
@@ -487,19 +473,19 @@ class GroupCoordinatorTest {
         ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("x".repeat(32_768))).error());
     assertEquals(
         ErrorCode.INVALID_REQUEST,
-        coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10)).error());
+        coordinator.ask(new Heartbeat(GROUP, "a", Heartbeat.JOIN, /* version= */ 0, /* held= */ List.of(), List.of("orders"), /* sessionTimeoutMs= */ 10)).error());
     assertEquals(
         ErrorCode.INVALID_REQUEST,
-        coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, null, null, 10_000)).error());
-    assertEquals(ErrorCode.INVALID_REQUEST, coordinator.commit("", 0, 1, -1).error());
+        coordinator.ask(new Heartbeat(GROUP, "a", Heartbeat.JOIN, /* version= */ 0, /* held= */ null, /* topics= */ null, /* sessionTimeoutMs= */ 10_000)).error());
+    assertEquals(ErrorCode.INVALID_REQUEST, coordinator.commitAsNonMember(partition(1), /* offset= */ -1).error());
     assertThrows(NullPointerException.class, () -> new GroupRequest.Leave(GROUP, null));
   }
 
   @Test
   void a_subscription_change_that_exceeds_the_group_record_size_is_rejected() {
-    coordinator.ask(new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("orders"), 10_000));
+    coordinator.ask(joinRequest("a", List.of("orders")));
     Heartbeat huge =
-        new Heartbeat(GROUP, "a", 0, 0, List.of(), List.of("x".repeat(2_000_000)), 10_000);
+        joinRequest("a", List.of("x".repeat(2_000_000)));
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.ask(huge).error());
   }
@@ -519,7 +505,7 @@ class GroupCoordinatorTest {
                         /* rewriteBytes= */ 1 << 20,
                         /* retryBackoffMs= */ 100),
                     /* offsetsRetentionMs= */ 60_000));
-    small.lead(1, 4);
+    small.lead(/* epoch= */ 1, /* partitions= */ 4);
     small.join("a");
     small.join("b");
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.nonMemberCommit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -33,7 +34,7 @@ class GroupListingTest {
   void a_long_group_listing_is_split_into_pages_that_add_up_to_the_number_of_groups() {
     List<CommittedOffset> offsets = List.of(new CommittedOffset(PARTITION, 7, 1));
     for (int i = 0; i < GroupListing.PAGE_ENTRIES; i++) {
-      coordinator.ask(new CommitOffsets("g" + i, "", 0, 0, 0, offsets));
+      coordinator.ask(nonMemberCommit("g" + i, offsets));
     }
 
     GroupsListed first = after("");

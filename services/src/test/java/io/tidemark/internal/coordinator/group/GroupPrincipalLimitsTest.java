@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.nonMemberCommit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -14,7 +15,7 @@ class GroupPrincipalLimitsTest {
 
   private ErrorCode commit(int principal, String group) {
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 3);
-    var commit = new GroupRequest.CommitOffsets(group, "", 0, 0, 0, List.of(offset));
+    var commit = nonMemberCommit(group, List.of(offset));
     return coordinator.ask(new GroupRequest.WithPrincipal(principal, commit)).error();
   }
 

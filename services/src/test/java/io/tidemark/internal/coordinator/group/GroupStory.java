@@ -25,7 +25,7 @@ public final class GroupStory implements Story {
       case "commit" -> {
         String member = command.word(1);
         int generation = coordinator.last.get(member).generation();
-        show(coordinator.commit(member, generation, command.number(0), command.number(1)), trace);
+        show(coordinator.commit(member, generation, CoordinatorFixture.partition(command.number(0)), command.number(1)), trace);
       }
       case "leave" ->
           show(coordinator.ask(new Leave(CoordinatorFixture.GROUP, command.word(1))), trace);

@@ -16,7 +16,7 @@ class HangingOffsetsTest {
   void transactional_offsets_pending_for_twenty_minutes_cause_one_warning_with_the_abort_command() {
     CoordinatorFixture coordinator = new CoordinatorFixture();
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 5, 0);
-    var pending = new GroupRecord.Pending(42, (short) 0, 0, 1, List.of(offset));
+    var pending = GroupFixtures.pendingOffset(/* producerId= */ 42, offset);
     coordinator.log.add(
         new StoredRecord<>(
             0, 0, new GroupRecord.OffsetsPending(0, "billing", List.of(pending), List.of())));

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.owning;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -59,7 +60,9 @@ class KafkaMembersTest {
         new ConsumerHeartbeat(GROUP, member, epoch, partitions(owned), SESSION_MS));
   }
 
-  private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
+  private GroupResponse sendWithSameSubscription(String id, int epoch, Integer... owned) { return send(id, /* topics= */ null, /* pattern= */ null, epoch, owned); }
+
+private ConsumerAssigned beat(String id, int epoch, Integer... owned) {
     return (ConsumerAssigned) send(id, List.of("orders"), null, epoch, owned);
   }
 
@@ -75,45 +78,45 @@ class KafkaMembersTest {
   @Test
   void
       a_commit_with_an_older_member_epoch_is_accepted_only_for_partitions_owned_since_that_epoch() {
-    int first = beat("a", 0).epoch();
-    beat("b", 0);
-    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
-    assertEquals(ErrorCode.NONE, commit("a", first, 0));
-    int revoked = beat("a", revoking, 2, 3).epoch();
-    send("b", null, null, ConsumerHeartbeat.LEAVE);
-    ConsumerAssigned returned = beat("a", revoked, 2, 3);
+    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
+    beat("b", ConsumerHeartbeat.JOIN);
+    int revoking = beat("a", first, owning(0, 1, 2, 3)).epoch();
+    assertEquals(ErrorCode.NONE, commit("a", first, /* partition= */ 0));
+    int revoked = beat("a", revoking, owning(2, 3)).epoch();
+    sendWithSameSubscription("b", ConsumerHeartbeat.LEAVE);
+    ConsumerAssigned returned = beat("a", revoked, owning(2, 3));
     coordinator.failOver(2);
 
     assertEquals(List.of(0, 1, 2, 3), numbersOf(returned));
-    assertEquals(ErrorCode.NONE, commit("a", first, 2));
-    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", revoking, 0));
-    assertEquals(ErrorCode.NONE, commit("a", returned.epoch(), 0));
-    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", returned.epoch() + 1, 0));
+    assertEquals(ErrorCode.NONE, commit("a", first, /* partition= */ 2));
+    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", revoking, /* partition= */ 0));
+    assertEquals(ErrorCode.NONE, commit("a", returned.epoch(), /* partition= */ 0));
+    assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", returned.epoch() + 1, /* partition= */ 0));
   }
 
   @Test
   void a_lost_heartbeat_response_is_repeated_after_a_failover_and_older_member_epochs_are_fenced() {
-    int first = beat("a", 0).epoch();
-    beat("b", 0);
-    ConsumerAssigned lost = beat("a", first, 0, 1, 2, 3);
+    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
+    beat("b", ConsumerHeartbeat.JOIN);
+    ConsumerAssigned lost = beat("a", first, owning(0, 1, 2, 3));
     coordinator.failOver(2);
 
-    ConsumerAssigned again = beat("a", first, 0, 1, 2, 3);
+    ConsumerAssigned again = beat("a", first, owning(0, 1, 2, 3));
 
     assertEquals(lost.epoch(), again.epoch());
     assertEquals(List.of(2, 3), numbersOf(again));
-    beat("a", again.epoch(), 2, 3);
-    assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, send("a", null, null, first).error());
+    beat("a", again.epoch(), owning(2, 3));
+    assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, sendWithSameSubscription("a", first).error());
   }
 
   @Test
   void revoked_partitions_are_reassigned_even_if_the_previous_heartbeat_response_was_lost() {
-    int first = beat("a", 0).epoch();
-    int other = beat("b", 0).epoch();
-    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
-    beat("a", revoking, 1, 2, 3);
+    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
+    int other = beat("b", ConsumerHeartbeat.JOIN).epoch();
+    int revoking = beat("a", first, owning(0, 1, 2, 3)).epoch();
+    beat("a", revoking, owning(1, 2, 3));
 
-    beat("a", revoking, 2, 3);
+    beat("a", revoking, owning(2, 3));
 
     assertEquals(List.of(0, 1), numbersOf(beat("b", other)));
   }
@@ -129,8 +132,8 @@ class KafkaMembersTest {
     Group group = new Group(GROUP);
     String instance = ClassicMemberIds.ofInstance("pod");
     assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, fencingOfTransaction(group, "", 5));
-    assertEquals(ErrorCode.NONE, commit("made-up", -1, 0));
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("", 5, 0));
+    assertEquals(ErrorCode.NONE, commit("made-up", /* epoch= */ -1, /* partition= */ 0));
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("", /* epoch= */ 5, /* partition= */ 0));
     assertEquals(ErrorCode.NONE, fencingOfTransaction(group, instance, -1));
 
     group.add("other", 0, List.of("orders"), SESSION_MS);
@@ -144,7 +147,7 @@ class KafkaMembersTest {
   void a_native_member_does_not_start_at_an_offset_that_a_transaction_may_still_change() {
     Assigned joined = (Assigned) coordinator.join("native");
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 0);
-    var pending = new GroupRecord.Pending(1, (short) 0, 0, 1, List.of(offset));
+    var pending = GroupFixtures.pendingOffset(/* producerId= */ 1, offset);
     var record = new GroupRecord.OffsetsPending(1, GROUP, List.of(pending), List.of());
     coordinator.log.add(new StoredRecord<>(coordinator.log.size(), 1, record));
     coordinator.failOver(2);
@@ -152,33 +155,33 @@ class KafkaMembersTest {
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, coordinator.join("native").error());
     assertEquals(
         ErrorCode.NONE,
-        coordinator.heartbeat("native", joined.generation(), joined.version(), 0).error());
+        coordinator.heartbeat("native", joined.generation(), joined.version(), owning(0)).error());
   }
 
   @Test
   void a_member_that_does_not_revoke_within_its_rebalance_timeout_is_removed() {
-    int first = beat("a", 0).epoch();
-    int other = beat("b", 0).epoch();
-    int revoking = beat("a", first, 0, 1, 2, 3).epoch();
+    int first = beat("a", ConsumerHeartbeat.JOIN).epoch();
+    int other = beat("b", ConsumerHeartbeat.JOIN).epoch();
+    int revoking = beat("a", first, owning(0, 1, 2, 3)).epoch();
     coordinator.pass(REBALANCE_MS - 1);
-    beat("a", revoking, 0, 1, 2, 3);
+    beat("a", revoking, owning(0, 1, 2, 3));
     assertEquals(List.of(), numbersOf(beat("b", other)));
 
     coordinator.pass(1);
 
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("a", revoking, 2));
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, commit("a", revoking, /* partition= */ 2));
     assertEquals(List.of(0, 1, 2, 3), numbersOf(beat("b", other)));
   }
 
   @Test
   void a_regex_subscription_keeps_its_topics_after_a_failover_and_is_marked_for_matching_again() {
-    int epoch = ((ConsumerAssigned) send("a", List.of(), "o.*", 0)).epoch();
+    int epoch = ((ConsumerAssigned) send("a", List.of(), /* pattern= */ "o.*", ConsumerHeartbeat.JOIN)).epoch();
     coordinator.ask(new PatternMatched(GROUP, "a", "o.*", List.of("orders"), 17));
     coordinator.ask(new PatternMatched(GROUP, "a", "outdated", List.of(), 18));
-    var matched = (ConsumerAssigned) send("a", null, null, epoch);
+    var matched = (ConsumerAssigned) sendWithSameSubscription("a", epoch);
     coordinator.failOver(2);
 
-    var moved = (ConsumerAssigned) send("a", null, null, matched.epoch(), 0, 1, 2, 3);
+    var moved = (ConsumerAssigned) sendWithSameSubscription("a", matched.epoch(), owning(0, 1, 2, 3));
 
     assertEquals(List.of(17L, -1L), List.of(matched.matchedAt(), moved.matchedAt()));
     assertEquals(List.of(0, 1, 2, 3), numbersOf(moved));
@@ -212,15 +215,15 @@ class KafkaMembersTest {
 
   @Test
   void a_native_member_gets_a_partition_only_after_the_cooperative_consumer_has_revoked_it() {
-    sync("c", joined("c", true).generation(), 0, 1, 2, 3);
+    sync("c", joined("c", /* isNew= */ true).generation(), owning(0, 1, 2, 3));
     assertEquals(Set.of(), numbers((Assigned) coordinator.join("native")));
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("c", 1));
 
-    assertEquals(Joined.NO_LEADER, joined("c", false, 0, 1, 2, 3).leaderId());
-    assertEquals(List.of(2, 3), sync("c", 2));
+    assertEquals(Joined.NO_LEADER, joined("c", /* isNew= */ false, owning(0, 1, 2, 3)).leaderId());
+    assertEquals(List.of(2, 3), sync("c", /* generation= */ 2));
     coordinator.failOver(2);
     assertEquals(Set.of(), numbers(coordinator.beat("native")));
-    assertEquals(List.of(2, 3), sync("c", joined("c", false, 2, 3).generation()));
+    assertEquals(List.of(2, 3), sync("c", joined("c", /* isNew= */ false, owning(2, 3)).generation()));
 
     assertEquals(Set.of(0, 1), numbers(coordinator.beat("native")));
     assertEquals(ErrorCode.NONE, classicBeat("c", 3));
@@ -229,37 +232,37 @@ class KafkaMembersTest {
   @Test
   void a_mixed_group_returns_to_client_side_assignment_when_only_classic_consumers_remain() {
     coordinator.join("native");
-    sync("c", joined("c", true).generation());
+    sync("c", joined("c", /* isNew= */ true).generation());
 
     coordinator.ask(new Leave(GROUP, "native"));
 
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, classicBeat("c", 1));
-    assertEquals("c", joined("c", false).leaderId());
-    assertEquals(List.of(1), sync("c", 2, 1));
+    assertEquals("c", joined("c", /* isNew= */ false).leaderId());
+    assertEquals(List.of(1), sync("c", /* generation= */ 2, owning(1)));
   }
 
   @Test
   void a_static_member_that_restarts_while_it_revokes_starts_the_next_rebalance() {
-    sync("old#pod", joined("old#pod", true, 0, 1).generation(), 0);
+    sync("old#pod", joined("old#pod", /* isNew= */ true, owning(0, 1)).generation(), owning(0));
 
-    assertEquals(2, joined("new#pod", true).generation());
+    assertEquals(2, joined("new#pod", /* isNew= */ true).generation());
   }
 
   @Test
   void a_reserved_member_id_cannot_rejoin_after_the_member_was_removed() {
     coordinator.ask(new ReserveMemberId(GROUP, "c"));
-    assertEquals(1, joined("c", false).generation());
+    assertEquals(1, joined("c", /* isNew= */ false).generation());
     coordinator.ask(new RemoveMember(GROUP, "c"));
 
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.replies.get(join("c", false)).error());
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, coordinator.replies.get(join("c", /* isNew= */ false)).error());
   }
 
   @Test
   void a_member_that_sends_no_sync_group_within_the_rebalance_timeout_is_removed() {
-    joined("a", true);
-    long follower = join("b", true);
+    joined("a", /* isNew= */ true);
+    long follower = join("b", /* isNew= */ true);
     assertNull(coordinator.replies.get(follower));
-    sync("a", joined("a", false).generation(), 0);
+    sync("a", joined("a", /* isNew= */ false).generation(), owning(0));
 
     coordinator.pass(REBALANCE_MS);
 
@@ -269,7 +272,7 @@ class KafkaMembersTest {
 
   @Test
   void deleting_offsets_is_rejected_only_for_topics_that_a_classic_consumer_subscribes_to() {
-    joined("c", true);
+    joined("c", /* isNew= */ true);
     var other = new PartitionId(GroupSimulation.LOG.topicId(), 0);
 
     assertEquals(
@@ -280,7 +283,7 @@ class KafkaMembersTest {
 
   @Test
   void a_group_without_members_and_offsets_expires_after_ten_minutes() {
-    joined("c", true);
+    joined("c", /* isNew= */ true);
     coordinator.ask(new RemoveMember(GROUP, "c"));
     coordinator.pass(1);
     coordinator.pass(599_999);
@@ -293,8 +296,8 @@ class KafkaMembersTest {
 
   @Test
   void the_record_of_a_mixed_group_is_no_larger_than_estimated() {
-    IntStream.range(0, 20).forEach(i -> beat("€".repeat(i + 1), 0));
-    IntStream.range(0, 20).forEach(i -> join("€".repeat(i) + "c", true));
+    IntStream.range(0, 20).forEach(i -> beat("€".repeat(i + 1), ConsumerHeartbeat.JOIN));
+    IntStream.range(0, 20).forEach(i -> join("€".repeat(i) + "c", /* isNew= */ true));
     coordinator.pass(REBALANCE_MS);
 
     for (var stored : coordinator.log) {
@@ -310,8 +313,8 @@ class KafkaMembersTest {
     coordinator.with(GroupSettings.DEFAULT.within(256 << 10)).lead(2, 9_000);
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, coordinator.join("native").error());
-    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, send("a", List.of("orders"), null, 0).error());
-    assertEquals(1, joined("c", true).generation());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, send("a", List.of("orders"), /* pattern= */ null, ConsumerHeartbeat.JOIN).error());
+    assertEquals(1, joined("c", /* isNew= */ true).generation());
   }
 
   @Test

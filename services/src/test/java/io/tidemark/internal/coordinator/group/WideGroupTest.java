@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.GroupFixtures.joinRequest;
 import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -63,7 +64,9 @@ class WideGroupTest {
             new ClassicMembership("m" + number, "app", "host", 10_000, 10_000, protocols)));
   }
 
-  private void formClassic(int members) {
+  private static ConsumerMembership consumerOfAllTopics(String id) { return new ConsumerMembership(id, /* instanceId= */ "", "app", "host", /* rebalanceTimeoutMs= */ 10_000, /* assignor= */ null, TOPICS, /* pattern= */ null); }
+
+private void formClassic(int members) {
     IntStream.range(0, members).forEach(it -> joinClassic(it, true));
     var joined = (GroupResponse.Joined) coordinator.replies.get(joinClassic(0, false));
     assertEquals(members, joined.members().size());
@@ -98,16 +101,16 @@ class WideGroupTest {
   @Tag("long")
   void a_group_of_1000_kip_848_and_native_members_survives_a_coordinator_failover() {
     for (int i = 0; i < MEMBERS / 2; i++) {
-      var consumer = new ConsumerMembership("c" + i, "", "app", "host", 10_000, null, TOPICS, null);
+      var consumer = consumerOfAllTopics("c" + i);
       assertEquals(
           ErrorCode.NONE,
           coordinator
-              .ask(new GroupRequest.ConsumerHeartbeat(GROUP, consumer, 0, List.of(), 10_000))
+              .ask(new GroupRequest.ConsumerHeartbeat(GROUP, consumer, /* epoch= */ 0, /* owned= */ List.of(), /* sessionTimeoutMs= */ 10_000))
               .error());
       assertEquals(
           ErrorCode.NONE,
           coordinator
-              .ask(new GroupRequest.Heartbeat(GROUP, "n" + i, 0, 0, List.of(), TOPICS, 10_000))
+              .ask(joinRequest("n" + i, TOPICS))
               .error());
     }
 
@@ -117,9 +120,9 @@ class WideGroupTest {
   /** Otherwise the retries of a slow wave of joins take as long again, and time out for ever. */
   @Test
   void a_retried_join_gets_its_partitions_in_a_new_member_epoch_without_another_rebalance() {
-    var consumer = new ConsumerMembership("c", "", "app", "host", 10_000, null, TOPICS, null);
-    var join = new GroupRequest.ConsumerHeartbeat(GROUP, consumer, 0, List.of(), 10_000);
-    var other = new GroupRequest.Heartbeat(GROUP, "n", 0, 0, List.of(), TOPICS, 10_000);
+    var consumer = consumerOfAllTopics("c");
+    var join = new GroupRequest.ConsumerHeartbeat(GROUP, consumer, /* epoch= */ 0, /* owned= */ List.of(), /* sessionTimeoutMs= */ 10_000);
+    var other = joinRequest("n", TOPICS);
     var first = (GroupResponse.ConsumerAssigned) coordinator.ask(join);
     var before = (GroupResponse.Assigned) coordinator.ask(other);
 

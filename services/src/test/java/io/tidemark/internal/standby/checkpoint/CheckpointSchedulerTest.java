@@ -25,6 +25,14 @@ class CheckpointSchedulerTest {
     public Supplier<StateCheckpoint> capture() {
       return () -> null;
     }
+
+State withApplied(long offset) { return new State(offset, isComplete, isCaughtUp, checkpointBytes); }
+
+State incomplete() { return new State(applied, /* isComplete= */ false, isCaughtUp, checkpointBytes); }
+
+State notCaughtUp() { return new State(applied, isComplete, /* isCaughtUp= */ false, checkpointBytes); }
+
+State withCheckpointBytes(long bytes) { return new State(applied, isComplete, isCaughtUp, bytes); }
   }
 
   private final class FailingStore implements CheckpointStore {
@@ -46,7 +54,7 @@ class CheckpointSchedulerTest {
     }
   }
 
-  private static final State READY = new State(10, true, true, 50);
+  private static final State READY = new State(/* applied= */ 10, /* isComplete= */ true, /* isCaughtUp= */ true, /* checkpointBytes= */ 50);
 
   private final List<String> attempts = new ArrayList<>();
   private final CoordinatorRequestSender sender = new CoordinatorRequestSender(1, List.of(), 0);
@@ -73,10 +81,10 @@ class CheckpointSchedulerTest {
 
     scheduler.applied(1);
     scheduler.restored(5);
-    assertThat(attemptsAt(0, new State(5, true, true, 50))).as("unchanged").isEmpty();
-    assertThat(attemptsAt(0, new State(10, false, true, 50))).as("incomplete").isEmpty();
-    assertThat(attemptsAt(0, new State(10, true, false, 50))).as("loading").isEmpty();
-    assertThat(attemptsAt(0, new State(10, true, true, 101))).as("large").isEmpty();
+    assertThat(attemptsAt(0, READY.withApplied(5))).as("unchanged").isEmpty();
+    assertThat(attemptsAt(0, READY.incomplete())).as("incomplete").isEmpty();
+    assertThat(attemptsAt(0, READY.notCaughtUp())).as("loading").isEmpty();
+    assertThat(attemptsAt(0, READY.withCheckpointBytes(101))).as("large").isEmpty();
 
     memory.set(1L << 40);
     assertThat(attemptsAt(0, READY)).as("no memory").isEmpty();
@@ -89,7 +97,7 @@ class CheckpointSchedulerTest {
     scheduler.applied(100);
     assertThat(attemptsAt(0, READY)).containsExactly("write");
 
-    scheduler.observe(new FetchResponse.Cleaned(20, 1, 0, 20));
+    scheduler.observe(new FetchResponse.Cleaned(/* highWatermark= */ 20, /* pass= */ 1, /* tombstonesRemovedBelow= */ 0, /* end= */ 20));
 
     assertThat(attemptsAt(10, READY)).as("the state is behind the compaction").isEmpty();
     assertThat(attemptsAt(40, READY)).containsExactly("delete");
