@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -106,7 +107,18 @@ class TidemarkSettingsTest {
     assertThat(warnings.get(0)).contains(setting.substring(0, setting.indexOf(' ')));
   }
 
-  private static Config config(String overrides) {
+  @Test
+void only_the_broker_id_and_the_voters_are_required_to_parse_the_settings() {
+Config defaults = ConfigFactory.load();
+Config brokerId = ConfigFactory.parseString("tidemark.broker.id = 7");
+Config voters = ConfigFactory.parseString("tidemark.controller.voters = [\"a:1\"]");
+
+assertEquals(7, TidemarkSettings.from(brokerId.withFallback(voters).withFallback(defaults)).brokerId());
+assertThatIllegalArgumentException().isThrownBy(() -> TidemarkSettings.from(voters.withFallback(defaults))).withMessageStartingWith("tidemark.broker.id is nothing");
+assertThatIllegalArgumentException().isThrownBy(() -> TidemarkSettings.from(brokerId.withFallback(defaults))).withMessageStartingWith("tidemark.controller.voters is nothing");
+}
+
+private static Config config(String overrides) {
     return ConfigFactory.parseString(overrides)
         .withFallback(ConfigFactory.parseString(COMPLETE))
         .withFallback(ConfigFactory.load())

@@ -1,5 +1,10 @@
 package io.tidemark.internal.journal;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import java.util.List;
+import akka.actor.typed.ActorRef;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -78,4 +83,28 @@ private static void raiseVersion(Path file, int crcAt, int covered) throws IOExc
 
     assertReportedAsNewer(() -> snapshots.load("a", key));
   }
+
+@Test
+void a_snapshot_with_a_newer_format_version_fails_the_recovery_although_an_older_snapshot_exists() throws IOException {
+String journal = "tidemark.journal.each-commit";
+ActorTestKit kit = ActorTestKit.create(TestConfig.withJournal("each-commit", directory));
+try {
+TestProbe<Long> probe = kit.createTestProbe();
+ActorRef<Counter.Command> counter = kit.spawn(Counter.create("a", journal));
+// The actor handles the last command only after it has stored both snapshots.
+for (String text : List.of(Counter.TAKE_SNAPSHOT, Counter.TAKE_SNAPSHOT, "last")) {
+counter.tell(new Counter.Add(text, probe.ref()));
+probe.receiveMessage();
+}
+kit.stop(counter);
+SnapshotFiles snapshots = LocalStorage.get(kit.system()).snapshots();
+List<Key> newestFirst = snapshots.list("a");
+assertEquals(2, newestFirst.size());
+
+raiseSnapshotVersion(snapshots.file("a", newestFirst.get(0)));
+
+probe.expectTerminated(kit.spawn(Counter.create("a", journal)));
+assertEquals(newestFirst, snapshots.list("a"));
+} finally { kit.shutdownTestKit(); }
+}
 }

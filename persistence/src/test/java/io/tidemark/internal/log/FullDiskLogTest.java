@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import io.tidemark.internal.supervision.BackgroundFailures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -109,7 +110,9 @@ class FullDiskLogTest {
     }
   }
 
-  private long size(Path file) {
+  private boolean hasSnapshotRetryFailed() { return BackgroundFailures.get(kit.system()).current().stream().anyMatch(failure -> failure.work().equals("Storing snapshots")); }
+
+private long size(Path file) {
     try {
       return Files.size(file);
     } catch (IOException e) {
@@ -157,7 +160,7 @@ class FullDiskLogTest {
     }
   }
 
-  /** What takes the place of the folder is a file. */
+  /** Makes every snapshot fail, by replacing the snapshots' folder with a file. */
   private void takeNoSnapshots() throws IOException {
     Path folder = directory.resolve("snapshots");
     try (Stream<Path> all = Files.exists(folder) ? Files.walk(folder) : Stream.<Path>empty()) {
@@ -176,7 +179,8 @@ class FullDiskLogTest {
     append(40);
     takeNoSnapshots();
     persist(new LogStartAdvanced(38));
-    owner.expectNoMessage(Duration.ofMillis(1_500));
+    await(this::hasSnapshotRetryFailed);
+owner.expectNoMessage(Duration.ZERO);
     assertThat(bytesOfSegments()).isGreaterThan(9 << 20);
 
     Files.delete(directory.resolve("snapshots"));
@@ -197,4 +201,26 @@ class FullDiskLogTest {
     await(() -> directory.toFile().list((in, name) -> name.endsWith(".deleted")).length == 0);
     assertThat(bytesOfSegments()).isLessThanOrEqualTo(0);
   }
+
+@Test
+@Tag("long")
+void a_stopped_log_can_be_deleted_while_the_full_disk_rejects_writes_and_its_space_is_freed() throws IOException {
+try (TinyDisk disk = new TinyDisk(parent, 64)) {
+Path reserve = disk.root().resolve("data/reserve");
+start(disk.root().resolve("data"));
+LocalStorage storage = LocalStorage.get(kit.system());
+append(64);
+log.tell(new PartitionLog.Stop());
+owner.expectTerminated(log, SOON);
+await(() -> Files.size(reserve) == 4 << 20);
+disk.fill();
+await(() -> !Files.exists(reserve) && storage.diskFull() != null);
+
+storage.deleteLog(ID);
+
+assertEquals(0, bytesOfSegments());
+await(() -> storage.diskFull() == null);
+stop();
+}
+}
 }

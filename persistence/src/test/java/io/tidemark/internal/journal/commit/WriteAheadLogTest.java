@@ -1,5 +1,8 @@
 package io.tidemark.internal.journal.commit;
 
+import static org.junit.jupiter.api.Assertions.fail;
+import io.tidemark.internal.journal.files.SimulatedDisk.Op;
+import io.tidemark.internal.journal.files.SimulatedDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -45,8 +48,9 @@ class WriteAheadLogTest {
 
   @BeforeEach
   void open() throws IOException {
-    journal = parent.resolve("journal");
-    ahead = parent.resolve("ahead");
+    openIn(parent); }
+
+private void openIn(Path root) throws IOException { journal = root.resolve("journal"); ahead = root.resolve("ahead");
     fixture = new LogFixture(journal);
     files = new WriteAheadLog(ahead.resolve("writer"), SMALLEST, background);
     commit =
@@ -101,11 +105,20 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void group_commits_are_replayed_from_the_write_ahead_file_after_a_power_loss()
-      throws IOException {
-    commit(task("a", 1, "a1"), task("b", 1, "b1"));
-    commit(task("a", 2, "a2"), task("b", 2, "b2"));
-    loseSegmentContents();
+  void a_group_commit_flushes_only_the_write_ahead_file_and_is_replayed_after_a_power_loss() throws IOException {
+SimulatedDisk disk = new SimulatedDisk();
+openIn(disk.path("/"));
+// The first group also has to flush the folders of the files that it creates.
+commit(task("a", 1, "a1"), task("b", 1, "b1"));
+List<Path> flushed = new ArrayList<>();
+disk.faults((op, path) -> { if (op == Op.FORCE || op == Op.FORCE_DIRECTORY) { flushed.add(path); } });
+
+commit(task("a", 2, "a2"), task("b", 2, "b2"));
+
+assertEquals(List.of(aheadFiles().get(0)), flushed);
+
+SimulatedDisk onlyFlushedData = disk.afterPowerLoss(options -> 0);
+openIn(onlyFlushedData.path("/"));
 
     restart();
 
@@ -169,7 +182,22 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries()
+  void a_torn_record_in_the_last_group_is_dropped_with_its_logs_later_records_and_is_not_damage() throws IOException {
+commit(task("a", 1, "first of a"), task("b", 1, "first of b"));
+commit(task("a", 2, "torn record"), task("a", 3, "third of a"), task("b", 2, "second of b"));
+flip(aheadFiles().get(0), "torn record");
+loseSegmentContents();
+
+WriteAheadReplay.all(ahead, journal, () -> fail("a torn record was reported as data loss"));
+fixture.restart();
+
+assertEquals(1, fixture.log("a").recover());
+assertEquals(List.of("1=first of a"), fixture.read("a", 1));
+assertEquals(List.of("1=first of b", "2=second of b"), fixture.read("b", 1));
+}
+
+@Test
+void a_write_that_requests_erasure_deletes_all_write_ahead_files_without_losing_entries()
       throws IOException {
     int next = 1;
     for (boolean settled : List.of(true, false)) {

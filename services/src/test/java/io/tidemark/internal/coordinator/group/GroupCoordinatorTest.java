@@ -182,12 +182,14 @@ private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
   }
 
   @Test
-  void a_join_is_rejected_with_coordinator_load_in_progress_until_the_log_is_loaded() {
+  void requests_are_rejected_with_coordinator_load_in_progress_until_the_log_is_loaded() {
     CoordinatorFixture starting = new CoordinatorFixture();
     starting.hold();
     starting.lead(/* epoch= */ 1, /* partitions= */ 4);
 
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, starting.join("a").error());
+assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, starting.ask(new FetchOffsets(GROUP)).error());
+assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, starting.ask(commitAlone(GROUP, 7)).error());
 
     starting.commit();
     assertEquals(ErrorCode.ILLEGAL_GENERATION, expectGeneration(starting));
@@ -394,7 +396,8 @@ private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
     coordinator.pass(2 * RETENTION_MS);
     coordinator.ask(new GroupRequest.DeleteGroup(outbox));
 
-    assertEquals(stored, ((OffsetsFetched) coordinator.ask(new FetchOffsets(outbox))).offsets());
+    assertEquals(List.of(), offsets(), "an ordinary group's offsets have expired");
+assertEquals(stored, ((OffsetsFetched) coordinator.ask(new FetchOffsets(outbox))).offsets());
   }
 
   @Test
@@ -467,19 +470,29 @@ private final CoordinatorFixture coordinator = CoordinatorFixture.of(4);
   }
 
   @Test
-  void requests_with_an_invalid_group_id_session_timeout_subscription_or_offset_are_rejected() {
-    assertEquals(ErrorCode.INVALID_GROUP_ID, coordinator.ask(commitAlone("", 1)).error());
-    assertEquals(
-        ErrorCode.INVALID_GROUP_ID, coordinator.ask(new FetchOffsets("x".repeat(32_768))).error());
-    assertEquals(
-        ErrorCode.INVALID_REQUEST,
-        coordinator.ask(new Heartbeat(GROUP, "a", Heartbeat.JOIN, /* version= */ 0, /* held= */ List.of(), List.of("orders"), /* sessionTimeoutMs= */ 10)).error());
-    assertEquals(
-        ErrorCode.INVALID_REQUEST,
-        coordinator.ask(new Heartbeat(GROUP, "a", Heartbeat.JOIN, /* version= */ 0, /* held= */ null, /* topics= */ null, /* sessionTimeoutMs= */ 10_000)).error());
-    assertEquals(ErrorCode.INVALID_REQUEST, coordinator.commitAsNonMember(partition(1), /* offset= */ -1).error());
-    assertThrows(NullPointerException.class, () -> new GroupRequest.Leave(GROUP, null));
-  }
+  void an_invalid_group_id_session_timeout_subscription_or_offset_is_rejected_with_the_allowed_values() {
+Heartbeat shortSession = new Heartbeat(GROUP, "a", Heartbeat.JOIN, /* version= */ 0, /* held= */ List.of(), List.of("orders"), /* sessionTimeoutMs= */ 10);
+Heartbeat withoutTopics = new Heartbeat(GROUP, "a", Heartbeat.JOIN, /* version= */ 0, /* held= */ null, /* topics= */ null, /* sessionTimeoutMs= */ 10_000);
+
+assertRejected(ErrorCode.INVALID_GROUP_ID, "allowed: 1 to 32767 bytes", coordinator.ask(commitAlone("", 1)));
+assertRejected(ErrorCode.INVALID_GROUP_ID, "allowed: 1 to 32767 bytes", coordinator.ask(new FetchOffsets("x".repeat(32_768))));
+assertRejected(ErrorCode.INVALID_REQUEST, "10 ms; allowed: 1000 to 300000", coordinator.ask(shortSession));
+assertRejected(ErrorCode.INVALID_REQUEST, "between 1 and 1000 topics", coordinator.ask(withoutTopics));
+assertRejected(ErrorCode.INVALID_REQUEST, "allowed: offsets from 0", coordinator.commitAsNonMember(partition(1), /* offset= */ -1));
+assertThrows(NullPointerException.class, () -> new GroupRequest.Leave(GROUP, null));
+}
+
+private static void assertRejected(ErrorCode error, String reason, GroupResponse response) {
+assertEquals(error, response.error());
+assertThat(((GroupResponse.Failed) response).message()).contains(reason);
+}
+
+@Test
+void a_new_member_whose_subscription_exceeds_the_group_record_size_is_rejected() {
+Heartbeat huge = joinRequest("a", List.of("x".repeat(2_000_000)));
+
+assertRejected(ErrorCode.GROUP_MAX_SIZE_REACHED, "subscription would need", coordinator.ask(huge));
+}
 
   @Test
   void a_subscription_change_that_exceeds_the_group_record_size_is_rejected() {

@@ -384,6 +384,8 @@ class ProducerCoreTest {
 
   @Test
   void batches_carry_sequence_numbers_only_with_acks_all() {
+producer.sendEach(2);
+assertEquals(List.of(1, 2), sequences(producer.sent()));
     for (Acks acks : List.of(Acks.NONE, Acks.LEADER)) {
       ProducerFixture careless = new ProducerFixture(with(acks));
       careless.leader(1, /* epoch= */ 1);
