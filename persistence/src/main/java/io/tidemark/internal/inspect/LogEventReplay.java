@@ -1,5 +1,6 @@
 package io.tidemark.internal.inspect;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import io.tidemark.internal.journal.check.DamageReport;
@@ -35,6 +36,9 @@ final class LogEventReplay {
   /** Whether an event was invalid. Later events are then decoded, but no longer applied. */
   private boolean broken;
 
+/** Says why an intact event or snapshot of a later release was not decoded, or is null if there was none. */
+private @Nullable NewerFormatException newerFormat;
+
   /** Checks a snapshot, and keeps its state if it is the newest readable one. Call this for all snapshots, newest first, before the first entry. */
   void snapshot(StoredSnapshot found) {
     ByteBuffer payload = found.payload();
@@ -44,7 +48,7 @@ if (payload == null) {
       try {
         snapshot = (LogState) LogSerializer.read(payload.duplicate(), found.manifest());
         newest = found;
-      } catch (IllegalArgumentException | ClassCastException e) {
+      } catch (NewerFormatException e) { newerFormat = e; } catch (IllegalArgumentException | ClassCastException e) {
         damages.add(damage(found, String.valueOf(e.getMessage())));
       }
     }
@@ -73,7 +77,7 @@ if (payload == null) {
       if (!broken) {
         follow(event, entry.sequenceNr());
       }
-    } catch (IllegalArgumentException
+    } catch (NewerFormatException e) { newerFormat = e; broken = true; } catch (IllegalArgumentException
         | IllegalStateException
         | ClassCastException
         | CorruptRecordException e) {
@@ -109,4 +113,7 @@ throw new IllegalStateException("earlier events are deleted, and no snapshot cov
   List<DamageReport> damages() {
     return damages;
   }
+
+/** Throws a {@link NewerFormatException} if only a later release can decode one of the events or snapshots. */
+void checkFormatVersions() { if (newerFormat != null) { throw newerFormat; } }
 }

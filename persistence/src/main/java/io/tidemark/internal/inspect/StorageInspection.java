@@ -1,5 +1,8 @@
 package io.tidemark.internal.inspect;
 
+import io.tidemark.internal.journal.snapshot.SnapshotFiles;
+import io.tidemark.internal.journal.segment.SegmentHeader;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
 import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
@@ -56,13 +59,15 @@ public final class StorageInspection {
   }
 
   /**
-   * Returns the reason why this build does not support the directory's feature level, or empty if it does.
+   * Returns the reason why this build does not support the directory's format or feature level, or empty if it does.
    *
    * @throws IOException when the directory's identity cannot be read
    */
   public static Optional<String> levelRefusal(Path path) throws IOException {
     try {
-      return DirectoryIdentity.levelRefusal(path);
+      Optional<String> newerFormat = DirectoryIdentity.findNewerFormatError(path);
+if (newerFormat.isPresent()) { return newerFormat; }
+return DirectoryIdentity.levelRefusal(path);
     } catch (StorageException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -145,17 +150,23 @@ public final class StorageInspection {
     return replay.state();
   }
 
-  /** Reads and verifies all snapshots and segments of a persistence ID, passes their contents to the listener, and returns a summary with any damage. */
+  /**
+   * Reads and verifies all snapshots and segments of a persistence ID, passes their contents to the listener, and returns a summary with any damage.
+   *
+   * @throws NewerFormatException if only a later release can read a part of the log. Reporting that as damage could make an operator replace intact data
+   */
   public LogInspectionReport inspect(String persistenceId, Listener listener) throws IOException {
     LogEventReplay replay = new LogEventReplay();
-    List<StoredSnapshot> snapshots = new ArrayList<>();
+    List<InspectedSnapshot> snapshots = new ArrayList<>();
     storage.snapshots(
         persistenceId,
         found -> {
           replay.snapshot(found);
-          snapshots.add(withoutPayload(found));
-          listener.snapshot(snapshotOf(found));
-        });
+          snapshots.add(snapshotOf(found)); });
+for (InspectedSnapshot snapshot : snapshots) {
+if (!snapshot.readable()) { SnapshotFiles.checkFormatVersion(Path.of(snapshot.file())); }
+listener.snapshot(snapshot);
+}
     LogCheckResult check =
         storage.check(
             persistenceId,
@@ -164,7 +175,10 @@ public final class StorageInspection {
                     LogEventDescriber.entryOf(
                         entry, file, position, replay.entry(entry, file, position).orElse(null))),
             listener::read);
-    List<DamageReport> damages = new ArrayList<>();
+    replay.checkFormatVersions();
+Optional<Path> newerSegment = check.damage().filter(it -> it.kind() == DamageReport.Kind.NEWER_FORMAT).map(DamageReport::file);
+if (newerSegment.isPresent()) { SegmentHeader.check(newerSegment.get(), SegmentHeader.bytesIn(newerSegment.get())); }
+List<DamageReport> damages = new ArrayList<>();
     check.damage().ifPresent(damages::add);
     damages.addAll(replay.damages());
     if (check.damage().isEmpty()) {
@@ -172,8 +186,7 @@ public final class StorageInspection {
           .filter(snapshot -> snapshot.sequenceNr() > check.highest())
           .map(
               snapshot ->
-                  new DamageReport(
-                      snapshot.file(),
+                  new DamageReport(Path.of(snapshot.file()),
                       0,
                       snapshot.sequenceNr(),
                       "a snapshot beyond the end of the log"))
@@ -193,16 +206,7 @@ public final class StorageInspection {
         damages.stream().map(StorageInspection::damagedOf).toList());
   }
 
-  private static StoredSnapshot withoutPayload(StoredSnapshot snapshot) {
-    return new StoredSnapshot(
-        snapshot.file(),
-        snapshot.sequenceNr(),
-        snapshot.timestamp(),
-        snapshot.size(),
-        snapshot.serializerId(),
-        "",
-        null);
-  }
+  
 
   private static InspectedSnapshot snapshotOf(StoredSnapshot snapshot) {
     return new InspectedSnapshot(

@@ -195,24 +195,42 @@ public record DirectoryIdentity(
         .map(misfit -> misfit + ". No file was changed.");
   }
 
-  /** Reads the file and verifies its format version and checksum, but not its feature level. */
-  private static DirectoryIdentity parse(Path directory) throws IOException {
-    Path file = directory.resolve(META);
-    Properties meta = new Properties();
-    String text;
-    try {
-      text = Files.readString(file);
-      meta.load(new StringReader(text));
-    } catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) {
-      throw unreadable(file, "text in it");
-    }
-    int version = number(file, meta, FORMAT);
-    if (version > FORMAT_VERSION) {
-      throw new StorageException(
-          ("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
-                  + " Run the version that wrote the directory, or a newer one.")
-              .formatted(directory, version, FORMAT_VERSION));
-    }
+  /**
+ * Returns an error message if a later release wrote the directory in a newer format, and otherwise empty.
+ *
+ * @throws StorageException when the format version cannot be read
+ */
+public static Optional<String> findNewerFormatError(Path directory) throws IOException {
+Path file = directory.resolve(META);
+return findNewerFormatError(directory, number(file, loadMetaFile(file).properties(), FORMAT));
+}
+
+private static Optional<String> findNewerFormatError(Path directory, int version) {
+if (version <= FORMAT_VERSION) { return Optional.empty(); }
+return Optional.of(("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
+ + " Run the version that wrote the directory, or a newer one.").formatted(directory, version, FORMAT_VERSION));
+}
+
+private record MetaFile(String text, Properties properties) {}
+
+private static MetaFile loadMetaFile(Path file) throws IOException {
+try {
+String text = Files.readString(file);
+Properties properties = new Properties();
+properties.load(new StringReader(text));
+return new MetaFile(text, properties);
+} catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) { throw unreadable(file, "text in it"); }
+}
+
+/** Reads the file and verifies its format version and checksum, but not its feature level. */
+private static DirectoryIdentity parse(Path directory) throws IOException {
+Path file = directory.resolve(META);
+MetaFile metaFile = loadMetaFile(file);
+Properties meta = metaFile.properties();
+String text = metaFile.text();
+int version = number(file, meta, FORMAT);
+Optional<String> newerFormat = findNewerFormatError(directory, version);
+if (newerFormat.isPresent()) { throw new StorageException(newerFormat.get()); }
     int end = text.indexOf(CHECKSUM + "=");
     if (end >= 0 && !checksum(text.substring(0, end)).equals(meta.getProperty(CHECKSUM))) {
       throw unreadable(file, CHECKSUM);

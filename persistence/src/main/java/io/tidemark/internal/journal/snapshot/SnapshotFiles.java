@@ -139,9 +139,7 @@ public final class SnapshotFiles {
   public Optional<Content> load(String persistenceId, Key key) throws IOException {
     Path file = file(persistenceId, key);
     byte[] bytes = DurableFiles.read(file);
-    if (isWhole(bytes)) {
-      NewerFormatException.check("snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION);
-    }
+    checkFormatVersion(file, bytes);
     // The caller may delete the events that this snapshot covers, so a power loss must not be able
     // to remove the file.
     DurableFiles.forceDirectory(folder(persistenceId));
@@ -158,7 +156,18 @@ public final class SnapshotFiles {
     return isWhole(DurableFiles.read(file(persistenceId, key)));
   }
 
-  private static boolean isWhole(byte[] bytes) {
+  /**
+ * Checks that a snapshot file was not written in a newer format. A damaged file passes this check.
+ *
+ * @throws NewerFormatException when only a later release can read the file
+ */
+public static void checkFormatVersion(Path file) throws IOException { checkFormatVersion(file, DurableFiles.read(file)); }
+
+private static void checkFormatVersion(Path file, byte[] bytes) {
+if (isWhole(bytes)) { NewerFormatException.check("snapshot " + file, ByteBuffer.wrap(bytes).getInt(4), VERSION); }
+}
+
+private static boolean isWhole(byte[] bytes) {
     ByteBuffer file = ByteBuffer.wrap(bytes);
     return bytes.length >= FIXED && file.getInt(CRC_AT) == crc(bytes) && file.getInt() == MAGIC;
   }

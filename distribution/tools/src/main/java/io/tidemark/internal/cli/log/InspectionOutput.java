@@ -54,9 +54,10 @@ interface InspectionOutput {
    *
    * @param bytes the size of the logs' segment files
    * @param nanos how long the verification took
-   * @param unsupported the number of directories that were not read because of their feature level
+   * @param unsupported the number of directories that were not read because of their format or feature level
+   * @param unsupportedLogs the number of logs that only a later release can read
    */
-  record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported) {}
+  record Total(int logs, long entries, long bytes, long nanos, int damages, int unsupported, int unsupportedLogs) {}
 
   /**
    * Announces a storage directory and the node that owns it. {@code use} says whether the directory
@@ -83,7 +84,7 @@ interface InspectionOutput {
   /** Reports a storage directory, or a folder or file in it, that cannot be read. */
   void unreadable(String path, String why);
 
-  /** Reports a directory that was not read, because this build does not support its feature level. */
+  /** Reports a directory, or a log in it, that was not read because this build does not support its format or feature level. */
   void unsupported(String path, String why);
 
   /** Prints the totals at the end of a verification. */

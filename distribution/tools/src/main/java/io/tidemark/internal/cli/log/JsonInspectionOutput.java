@@ -221,7 +221,7 @@ final class JsonInspectionOutput implements InspectionOutput {
     fields.put("millis", NANOSECONDS.toMillis(total.nanos()));
     fields.put("megabytesPerSecond", total.bytes() * 1_000 / Math.max(1, total.nanos()));
     fields.put("damages", total.damages());
-    fields.put("unsupported", total.unsupported());
+    fields.put("unsupported", total.unsupported() + total.unsupportedLogs());
     print(fields);
   }
 }

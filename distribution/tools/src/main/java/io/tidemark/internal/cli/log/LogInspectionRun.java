@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.log;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.cli.console.FailureFormatter;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.log.InspectionOutput.Range;
@@ -42,6 +43,7 @@ final class LogInspectionRun {
   private long bytesToVerify;
   private int damages;
   private int unsupported;
+private int unsupportedLogs;
 
   /**
    * Prepares a run, without reading any files yet.
@@ -75,9 +77,9 @@ final class LogInspectionRun {
     }
     progress.end();
     if (task == Task.VERIFY) {
-      out.total(new Total(logs, entries, bytes, System.nanoTime() - start, damages, unsupported));
+      out.total(new Total(logs, entries, bytes, System.nanoTime() - start, damages, unsupported, unsupportedLogs));
     }
-    return damages == 0 && unsupported == 0;
+    return damages == 0 && unsupported == 0 && unsupportedLogs == 0;
   }
 
   private void over(Path directory) throws IOException {
@@ -113,7 +115,9 @@ else if (use != UsageState.CLOSED) { progress.report(directory + ": was not clos
       }
     }
     for (String id : selected) {
-      inspect(storage, id);
+      try { inspect(storage, id); } catch (NewerFormatException e) {
+unsupportedLogs++;
+out.unsupported(directory.toString(), "persistence id '%s': %s".formatted(id, e.getMessage())); }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.log;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.protocol.PartitionId;
@@ -27,8 +28,7 @@ final class PartitionNames {
   private final Map<UUID, String> topics = new HashMap<>();
 
   /**
-   * Reads the topic names. If the metadata log is corrupt, it returns the names found before the
-   * damage.
+   * Reads the topic names. If the metadata log is corrupt or has a newer format, it returns the names found up to that point.
    */
   static PartitionNames in(StorageInspection storage) throws IOException {
     PartitionNames names = new PartitionNames();
@@ -36,7 +36,7 @@ final class PartitionNames {
       if (id.startsWith(PartitionId.METADATA + "@")) {
         try {
           storage.batches(id, names::read);
-        } catch (CorruptRecordException e) {
+        } catch (CorruptRecordException | NewerFormatException e) {
           return names;
         }
       }

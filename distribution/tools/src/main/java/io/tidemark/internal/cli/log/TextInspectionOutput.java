@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.log;
 
+import java.util.StringJoiner;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import org.jspecify.annotations.Nullable;
 import io.tidemark.common.Header;
@@ -272,15 +273,11 @@ double seconds = total.nanos() / (double) SECONDS.toNanos(1);
 
   /** Returns "ok", or says how much is damaged or was not read. */
   private static String verdict(InspectionOutput.Total total) {
-    String damaged = total.damages() + " DAMAGED";
-    if (total.unsupported() == 0) {
-      return total.damages() == 0 ? "ok" : damaged;
-    }
-    String skipped =
-        total.unsupported()
-            + (total.unsupported() == 1 ? " directory" : " directories")
-            + " not read";
-    return total.damages() == 0 ? skipped : damaged + ", " + skipped;
+    StringJoiner findings = new StringJoiner(", ").setEmptyValue("ok");
+if (total.damages() > 0) { findings.add(total.damages() + " DAMAGED"); }
+if (total.unsupported() > 0) { findings.add(total.unsupported() + (total.unsupported() == 1 ? " directory" : " directories") + " not read"); }
+if (total.unsupportedLogs() > 0) { findings.add(total.unsupportedLogs() + (total.unsupportedLogs() == 1 ? " log" : " logs") + " not read"); }
+return findings.toString();
   }
 
   /**
