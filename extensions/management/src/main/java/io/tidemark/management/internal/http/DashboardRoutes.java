@@ -84,6 +84,7 @@ public final class DashboardRoutes {
             Directives.concat(
                 Directives.pathEndOrSingleSlash(
                     () -> Directives.get(() -> Directives.complete(DashboardPage.RESPONSE))),
+Directives.path(PathMatchers.segment("scripts").slash(PathMatchers.segment()), fileName -> Directives.get(() -> Directives.complete(DashboardPage.script(fileName)))),
                 Directives.path(
                     PathMatchers.segment("api").slash(PathMatchers.segment()),
                     name ->
