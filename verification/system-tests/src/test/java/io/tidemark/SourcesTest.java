@@ -185,7 +185,7 @@ class SourcesTest {
             "cluster.internal.node.ControlledShutdown"),
         namesOf(
             inNodes(
-                "new Thread\\(|Thread::new|\\.schedule(WithFixedDelay|AtFixedRate)\\((?![^;]*vital\\()")));
+                "new Thread\\(|Thread::new|\\.schedule(WithFixedDelay|AtFixedRate)\\((?![^;]*failNodeOnError\\()")));
   }
 
   @Test
